@@ -80,7 +80,10 @@ func (r *pooledReader) readChunk(ctx context.Context, j chunkJob) chunkResult {
 	if err == nil {
 		return result
 	}
-	if ctx.Err() != nil || isPermanent(err) {
+	if ctx.Err() != nil { // the session ends, and the next one reads the chunk
+		return chunkResult{err: errors.Join(errRetryChunk, err)}
+	}
+	if isPermanent(err) {
 		return chunkResult{err: err}
 	}
 	r.log.Warn("cannot read an incremental snapshot chunk; retrying", zap.Stringer("table", j.table.ID), zap.Error(err))
