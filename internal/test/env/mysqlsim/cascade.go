@@ -65,7 +65,11 @@ func (k reference) cascades(c eventlog.Change) bool {
 
 // lockRelated locks the record of t that has the same key as a row of another table.
 func (s *Session) lockRelated(t, other *table, row catalog.Row) *record {
-	r := t.recordFor(t.setKey(make(catalog.Row, len(t.Columns)), other, row))
+	key := make(catalog.Row, len(t.Columns))
+	for i := range key { // ALTER TABLE also converts the records that have only a key
+		key[i] = t.Columns[i].ImplicitDefault()
+	}
+	r := t.recordFor(t.setKey(key, other, row))
 	s.lockRecord(r)
 	return r
 }
