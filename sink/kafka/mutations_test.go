@@ -2,8 +2,11 @@ package kafka
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
+
+	kafkago "github.com/segmentio/kafka-go"
 
 	"cdcd/internal/test/oracle/mutant"
 	"cdcd/retry"
@@ -87,4 +90,11 @@ var _ = mutant.Replace(mutant.LossyMirrorAdvice, checkOrigin, func(r target.Stat
 	return fmt.Errorf("%w: %s was written in Kafka cluster %s, but is now in Kafka cluster %s: a copied state topic may not match the data topics. "+
 		"If the data topics were copied completely, resume from the state topic's binlog position with %s; otherwise use --to last for the position in the raft log, or --to now",
 		ErrForeignState, target.StateTopic(c.Connector), r.Kafka, kafkaID, target.ResetCommand(c.Connector, "kafka"))
+})
+
+var _ = mutant.Replace(mutant.ErrorAcknowledges, (*Kafka).classifyOutcome, func(k *Kafka, outcome error) Class {
+	if errors.Is(outcome, kafkago.NotLeaderForPartition) || errors.Is(outcome, kafkago.NotEnoughReplicasAfterAppend) {
+		return Done
+	}
+	return k.classifyOutcome(outcome)
 })

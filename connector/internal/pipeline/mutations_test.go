@@ -31,3 +31,14 @@ var _ = mutant.Replace(mutant.Crashes, (*pipeline).encodeTask, func(p *pipeline,
 	}
 	return p.encodeTask(t, b)
 })
+
+var _ = mutant.Replace(mutant.RepairOmitsTombstone, (*Repair).appendDelete, func(r *Repair, b *format.Batch, deletes []*event.Rows) error {
+	from := len(b.Records)
+	err := r.appendDelete(b, deletes)
+	if n := len(b.Records); n > from+1 && b.Records[n-1].ValueLen < 0 {
+		b.Records = b.Records[:n-1]
+	}
+	return err
+})
+
+var _ = mutant.Replace(mutant.RepairRefusesDeletes, (*Repair).appendDelete, func(*Repair, *format.Batch, []*event.Rows) error { return nil })

@@ -76,6 +76,20 @@ const (
 	RepairReadsOnce Bug = "RepairReadsOnce"
 )
 
+// Each of these bugs needs a check of the simulation beyond the comparison of the last records.
+const (
+	// CommitBeforeMark lets a commit pass a cause whose mark is not durable yet.
+	CommitBeforeMark Bug = "CommitBeforeMark"
+	// RepairOmitsTombstone makes a repair delete a key without a tombstone.
+	RepairOmitsTombstone Bug = "RepairOmitsTombstone"
+	// RepairRefusesDeletes makes a repair refuse every delete, with a plausible reason.
+	RepairRefusesDeletes Bug = "RepairRefusesDeletes"
+	// ErrorAcknowledges counts NOT_LEADER and NOT_ENOUGH_REPLICAS_AFTER_APPEND as success.
+	ErrorAcknowledges Bug = "ErrorAcknowledges"
+	// EarlyPruning prunes the schema history of a binlog that the server still has.
+	EarlyPruning Bug = "EarlyPruning"
+)
+
 // Replace declares how to inject a bug. The second argument is a function or method of the
 // calling package. The third is a function literal that replaces it in builds with the bug. The
 // replacement can still call the original:

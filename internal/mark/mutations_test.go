@@ -1,0 +1,9 @@
+package mark
+
+import (
+	"context"
+
+	"cdcd/internal/test/oracle/mutant"
+)
+
+var _ = mutant.Replace(mutant.CommitBeforeMark, (*storage).Sync, func(*storage, context.Context) error { return nil })
