@@ -21,7 +21,7 @@ func mainJob() map[string][]string {
 		"cdcd/internal/test/suite/e2e":         {"TestResume_KilledUnderLoad", "TestSnapshot_KilledAmongSmallTables", "TestScripted_MainJob"},
 		"cdcd/internal/test/suite/ddlfuzz":     {"TestRound"},
 		"cdcd/internal/test/suite/clustertest": {"TestHeaders_Failovers", "TestPauses"},
-		"cdcd/internal/test/suite/simulation":  {"TestSimulation", "TestKept", "TestGenerate", "TestParseScenario", "TestShrink", "TestRowCheck", "TestExcuse"},
+		"cdcd/internal/test/suite/simulation":  {"TestSimulation", "TestKept", "TestGenerate", "TestParseScenario", "TestShrink", "TestRowCheck", "TestDamage_Covers", "TestExplain", "TestStrict_Probe"},
 	}
 }
 

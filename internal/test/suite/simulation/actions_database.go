@@ -8,18 +8,19 @@ import (
 )
 
 func databaseFaults() []action {
+	const purges = endsSnapshots | strandsPosition | deletesBinlog
 	anyServer := []argument{numberBelow(2)}
 	return []action{
 		{name: "rotate", weight: 2, args: anyServer, run: inApplication(rotateBinlog)},
-		{name: "purge", weight: 2, args: anyServer, run: inApplication(purgeBinlog)},
-		{name: "expire", weight: 2, run: expireBinlogs},
+		{name: "purge", weight: 2, args: anyServer, risks: purges, run: inApplication(purgeBinlog)},
+		{name: "expire", weight: 2, risks: purges, run: expireBinlogs},
 		{name: "backup", weight: 2, args: []argument{oneOf("logical", "physical")}, then: []string{"restore"}, run: inApplication(backUpPrimary)},
-		{name: "restore", run: inApplication(restorePrimary)},
+		{name: "restore", risks: purges, run: inApplication(restorePrimary)},
 		{name: "lag", weight: 3, needs: settings.hasReplica, then: []string{"catch-up", "catch-up", "failover"}, run: inApplication(stopReplica)},
 		{name: "catch-up", needs: settings.hasReplica, run: inApplication(func(w *world, _ arguments) { catchUp(w) })},
 		{name: "switchover", weight: 3, needs: settings.hasReplica, run: inApplication(switchOver)},
-		{name: "failover", weight: 2, needs: settings.hasReplica, run: inApplication(failOver)},
-		{name: "reload-replica", weight: 2, needs: settings.hasReplica, run: inApplication(reloadReplica)},
+		{name: "failover", weight: 2, needs: settings.hasReplica, risks: purges, run: inApplication(failOver)},
+		{name: "reload-replica", weight: 2, needs: settings.hasReplica, risks: purges, run: inApplication(reloadReplica)},
 		{name: "repoint", weight: 3, args: anyServer, needs: func(s settings) bool { return s["topology"] == "replica" }, run: func(w *world, args arguments) { w.network.repoint(args.number(0)) }},
 	}
 }
@@ -46,7 +47,6 @@ func purgeBinlog(w *world, args arguments) {
 	file := rotate(w.ctx, s)
 	catchUp(w)
 	virtual.Sleep(10 * time.Millisecond) // idle dumps move to the new file
-	w.ledger.eraseUndo()
 	w.app.execIn(s, "PURGE BINARY LOGS TO '"+file+"'")
 }
 
@@ -66,12 +66,12 @@ func backUpPrimary(w *world, args arguments) {
 }
 
 func restorePrimary(w *world, _ arguments) {
-	if w.damage.restore != nil {
+	if w.damage.restore != nil && (!w.scenario.mentions("snapshot=initial_only") || !avoids(w, missingFingerprint)) {
 		w.app.commitAll(true)
 		w.damage.restore()
 		needsRaft := w.trace.occurred("option", "delivery=at-least-once") || w.trace.occurred("snapshot", "resumed") ||
 			w.trace.occurred("effect", resetBeforeFinalize)
-		if w.trace.beganBelowLevel4() && needsRaft || w.trace.occurred("option", "snapshot=initial_only") {
+		if w.trace.beganBelowLevel4() && needsRaft {
 			w.ledger.hideUndo()
 		}
 	}
@@ -84,7 +84,6 @@ func undoOperations(w *world, kept stamp, undo func()) {
 			w.db.replica().follow(nil)
 		}
 		virtual.Sleep(time.Second) // cdcd cannot tell apart transactions of the same second
-		w.ledger.eraseUndo()
 		// The connector's own watermarks and a rotation can be undone too.
 		if now > kept+1 || !w.db.gtids || w.trace.occurred("option", "watermarks=on") {
 			w.trace.count("effect", "undo")
@@ -94,7 +93,8 @@ func undoOperations(w *world, kept stamp, undo func()) {
 		if mayForgetPublished(w, kept) {
 			w.ledger.hideUndo()
 		}
-		excuseUndoneHidden(w, kept, now)
+		w.ledger.declare(damage{source: "undo", defects: anyDefect, from: kept + 1, through: untilCaughtUp})
+		declareUndoneHidden(w, kept, now)
 		undo()
 		w.app.reconnect()
 		for _, branch := range query(w.ctx, w.app.session, "XA RECOVER") {
@@ -110,13 +110,13 @@ func undoOperations(w *world, kept stamp, undo func()) {
 // mayForgetPublished reports whether an at-least-once connector has stored no transaction after an
 // operation. It may have published some nevertheless.
 func mayForgetPublished(w *world, kept stamp) bool {
-	stored := w.cluster.observer.position.Load()
-	if stored == nil || !w.trace.occurred("option", "delivery=at-least-once") {
+	stored := w.ledger.progress.stored.Load()
+	if stored == nil || stored.Position.IsZero() || !w.trace.occurred("option", "delivery=at-least-once") {
 		return false
 	}
 	last := w.journal.find(func(o operation) bool { return o.stamp >= kept })
 	next := w.journal.find(func(o operation) bool { return o.stamp > kept && o.position != last.position })
-	return !w.db.hasPassed(*stored, next.position)
+	return !w.db.hasPassed(stored.Position, next.position)
 }
 
 func stopReplica(w *world, _ arguments) {
@@ -156,7 +156,6 @@ func failOver(w *world, _ arguments) {
 
 func reloadReplica(w *world, _ arguments) {
 	w.app.commitAll(true)
-	w.ledger.eraseUndo()
 	w.db.reloadReplica()
 	w.damage.replicaStop = 0
 	w.ledger.endLag()

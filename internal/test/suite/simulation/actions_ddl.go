@@ -8,17 +8,17 @@ import (
 func ddlActions() []action {
 	table := []argument{anyTable()}
 	return []action{
-		{name: "alter", weight: 5, args: []argument{anyTable(), oneOf("add-column", "move-column", "index")}, run: inApplication(alterTable)},
-		{name: "alter-key", weight: 2, args: table, run: inApplication(func(w *world, args arguments) { alterTable(w, arguments{args[0], "key"}) })},
+		{name: "alter", weight: 5, args: []argument{anyTable(), oneOf("add-column", "move-column", "index")}, risks: outdatesRecords, run: inApplication(alterTable)},
+		{name: "alter-key", weight: 2, args: table, risks: endsSnapshots | outdatesRecords, run: inApplication(alterKey)},
 		{name: "alter-values", weight: 2, args: table, then: []string{"snapshot", "wait"}, run: inApplication(alterValues)},
-		{name: "replace", weight: 1, args: table, run: inApplication(replaceTable)},
-		{name: "hidden-alter", weight: 3, args: table, run: inApplication(alterWithoutLog)},
-		{name: "truncate", weight: 1, args: table, run: inApplication(func(w *world, args arguments) { runDDL(w, args[0], "TRUNCATE TABLE "+args[0]) })},
-		{name: "drop", weight: 1, args: table, then: []string{"create"}, run: inApplication(func(w *world, args arguments) { dropTable(w, args[0]) })},
+		{name: "replace", weight: 1, args: table, risks: endsSnapshots | outdatesRecords, run: inApplication(replaceTable)},
+		{name: "hidden-alter", weight: 3, args: table, risks: endsSnapshots | outdatesRecords, run: inApplication(alterWithoutLog)},
+		{name: "truncate", weight: 1, args: table, run: inApplication(func(w *world, args arguments) { removeRows(w, "TRUNCATE", args[0]) })},
+		{name: "drop", weight: 1, args: table, then: []string{"create"}, risks: endsSnapshots | outdatesRecords, run: inApplication(func(w *world, args arguments) { removeRows(w, "DROP", args[0]) })},
 		{name: "create", args: table, run: inApplication(func(w *world, args arguments) { ensureTable(w, args[0], w.app.createTable(args[0])) })},
-		{name: "rename", weight: 2, args: table, then: []string{"rename-back"}, run: inApplication(func(w *world, args arguments) { renameTable(w, args[0], movedName(args[0])) })},
-		{name: "rename-back", args: table, run: inApplication(func(w *world, args arguments) { renameTable(w, movedName(args[0]), args[0]) })},
-		{name: "swap", weight: 3, args: []argument{anyTable(), oneOf("atomic", "two-renames", "drop-and-rename")}, run: inApplication(swapTable)},
+		{name: "rename", weight: 2, args: table, then: []string{"rename-back"}, risks: endsSnapshots | outdatesRecords, run: inApplication(func(w *world, args arguments) { moveRows(w, args[0], movedName(args[0])) })},
+		{name: "rename-back", args: table, risks: endsSnapshots | outdatesRecords, run: inApplication(func(w *world, args arguments) { moveRows(w, movedName(args[0]), args[0]) })},
+		{name: "swap", weight: 3, args: []argument{anyTable(), oneOf("atomic", "two-renames", "drop-and-rename")}, risks: endsSnapshots | outdatesRecords, run: inApplication(swapTable)},
 	}
 }
 
@@ -27,6 +27,25 @@ func runDDL(w *world, table, statement string) {
 }
 
 func dropTable(w *world, table string) { runDDL(w, table, "DROP TABLE IF EXISTS "+table) }
+
+// removeRows truncates or drops a table.
+func removeRows(w *world, verb, table string) {
+	w.app.change(unlogged, table, func(stamp) []string {
+		w.ledger.declareUnlogged(strings.ToLower(verb), extra, table)
+		return []string{verb + " TABLE " + table}
+	})
+}
+
+func alterKey(w *world, args arguments) {
+	if strings.Contains(w.app.definitions[args[0]], "FOREIGN KEY") { // it needs the index
+		return
+	}
+	if !w.journal.hasKey(args[0]) && w.scenario.mentions("auto-repair", "schedule", "verify", "busy-repair") && avoids(w, keylessRecords) {
+		return
+	}
+	w.ledger.declareReplay("alter-key", args[0])
+	alterTable(w, arguments{args[0], "key"})
+}
 
 func ensureTable(w *world, table, create string) {
 	if !w.app.exists(table) {
@@ -69,11 +88,22 @@ func alterWithoutLog(w *world, args arguments) {
 	})
 }
 
-func renameTable(w *world, from, to string) {
+// renameTable reports whether the names allowed the statement.
+func renameTable(w *world, from, to string) bool {
 	if !w.app.exists(from) || w.app.exists(to) {
-		return
+		return false
 	}
+	w.ledger.declareReplay("rename", to)
 	w.app.operate(unlogged, []string{from, to}, func(stamp) { w.app.exec("RENAME TABLE " + from + " TO " + to) })
+	return true
+}
+
+// moveRows renames a table outside a swap.
+func moveRows(w *world, from, to string) {
+	if renameTable(w, from, to) {
+		w.ledger.declareUnlogged("rename", extra, from)
+		w.ledger.declareUnlogged("rename", missing|stale, to)
+	}
 }
 
 // swapTable replaces a table with a copy, as the tools for online schema changes do. Any further
@@ -90,6 +120,10 @@ func swapTable(w *world, args arguments) {
 		runDDL(w, shadow, "ALTER TABLE "+shadow+" "+clause)
 	}
 	w.app.change(written, shadow, func(stamp) []string { return []string{"INSERT INTO " + shadow + " SELECT * FROM " + table} })
+	w.ledger.declareReplay("swap", table)
+	if w.ledger.progress.firstUnread() == 0 { // the loaded definitions may lack the copy
+		w.ledger.touch("swap-in-snapshot", table)
+	}
 	if args[1] != "atomic" {
 		w.ledger.touch("slow-swap", table)
 	}
@@ -113,6 +147,7 @@ const defaultNoteFormat = "default %d"
 // alterValues gives every row another note.
 func alterValues(w *world, args arguments) {
 	w.app.change(unlogged, args[0], func(now stamp) []string {
+		w.ledger.declareUnlogged("alter-values", stale, args[0])
 		return []string{fmt.Sprintf("ALTER TABLE %s DROP COLUMN note, ADD COLUMN note VARCHAR(4000) NOT NULL DEFAULT '"+defaultNoteFormat+"'", args[0], now)}
 	})
 }
@@ -127,6 +162,9 @@ func replaceTable(w *world, args arguments) {
 	ensureTable(w, other, "CREATE TABLE "+other+" LIKE "+table)
 	w.app.change(written, other, func(now stamp) []string { return []string{w.app.insertRows(other, now, idAt(1), idAt(keyRange-1))} })
 	w.app.operate(unlogged, []string{table, other, retired}, func(stamp) {
+		w.ledger.declareUnlogged("replace", missing|stale|extra, table)
+		w.ledger.declareUnlogged("replace", extra, other)
+		w.ledger.declareReplay("replace", table)
 		w.app.exec(fmt.Sprintf("RENAME TABLE %s TO %s, %s TO %[1]s", table, retired, other))
 	})
 	dropTable(w, retired)

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,6 +21,9 @@ const (
 	// secretRenamed is the effect of a step that gives the hidden column or its table another name.
 	secretRenamed = "secret-renamed"
 )
+
+// exemptions is the key of the settings that holds the names that the column rule omits, as lookaheads.
+const exemptions = "exemptions"
 
 var secretColumn = regexp.MustCompile(`secret\d`)
 
@@ -40,12 +44,14 @@ func renameSecret(w *world, args arguments) {
 	next := map[string]string{"secret0": "secret1", "secret1": "secret2", "secret2": "secret0"}
 	clause := fmt.Sprintf("RENAME COLUMN %s TO %s", name, next[name])
 	w.ledger.touch("renamed-column", secretTable)
+	w.ledger.declareRisks("rename-secret", outdatesRecords, secretTable)
 	if args[0] == "in-place" || table != secretTable {
 		runDDL(w, table, "ALTER TABLE "+table+" "+clause)
 		return
 	}
 	w.trace.count("action", "swap")
 	w.ledger.touch("swap", table)
+	w.ledger.declareRisks("swap", endsSnapshots, table)
 	swapTable(w, arguments{table, args[0], clause})
 }
 
@@ -57,7 +63,7 @@ func noteRename(w *world, s step) {
 	}
 	w.trace.count("effect", secretRenamed)
 	stored := w.cluster.raft.stored()
-	if stored.Tables == 0 || (stored.State.Position.IsZero() && !w.trace.occurred("effect", "started-over")) {
+	if stored.Tables == 0 || (stored.State.Position.IsZero() && !w.trace.occurred("effect", startedOver)) {
 		w.operator.coverNames()
 	}
 }
@@ -71,7 +77,7 @@ func mayExpose(t *trace, message string) bool {
 	case strings.Contains(message, "before the cluster is finalized"):
 		return t.beganBelowLevel4() || t.occurred("option", "level=4")
 	case strings.Contains(message, "a change that cdcd could not follow"):
-		return t.occurred("effect", "started-over", "undo", "tracking-edited") || t.occurred("action", "hidden-alter", "seek", "rewind") || t.occurred("option", "snapshot=always")
+		return t.occurred("effect", startedOver, "undo", "tracking-edited") || t.occurred("action", "hidden-alter", "seek", "rewind") || t.occurred("option", "snapshot=always", "snapshot=recovery")
 	}
 	return cannotFollow && t.occurred("action", "rename", "replace")
 }
@@ -85,20 +91,14 @@ func (o *operator) coverNames() {
 	}
 }
 
-// remedyRefusal follows the advice of a command that was refused with exposedError.
-func (o *operator) remedyRefusal(err error) {
-	if err == nil || !strings.Contains(err.Error(), exposedError) {
-		return
-	}
-	if _, ok := explainStop(o.ledger.trace, err.Error()); !ok {
-		o.ledger.trace.violate("refusal without a cause", "%v", err)
-	}
-	o.remedyExposure(err.Error())
-}
-
 // remedyExposure makes the property that an exposedError names cover both names, or neither.
 func (o *operator) remedyExposure(message string) {
-	switch {
+	_, former, mayExempt := strings.Cut(message, "exempt only ")
+	switch c := o.cluster; {
+	case mayExempt && c.settings.isOn("all-names"):
+		c.settings = maps.Clone(c.settings)
+		c.settings[exemptions] += "(?!" + former + ")"
+		c.reconcile(o.ctx)
 	case strings.Contains(message, property.Contracts):
 		o.edit("contract=off")
 	case strings.Contains(message, overridesProperty):

@@ -1,28 +1,68 @@
 package simulation
 
-import "cdcd/sink/target"
+import (
+	"context"
+	"time"
+
+	"cdcd/sink/target"
+)
 
 func kafkaFaults() []action {
 	copyKind := []argument{oneOf("backup", "mirror", "mirror-without-state")}
 	return []action{
 		{name: "lose-topic", weight: 1, args: []argument{anyTable()}, run: loseTopic},
-		{name: "lose-state-topic", weight: 2, run: loseStateTopic},
+		{name: "lose-state-topic", weight: 2, risks: endsSnapshots | strandsPosition, run: loseStateTopic},
+		{name: "lose-marker", weight: 2, args: []argument{anyTable()}, then: []string{"crash", "cut", "hand-over", "write", "wait"}, run: loseMarker},
+		{name: "lose-state-marker", weight: 1, args: []argument{anyTable()}, then: []string{"crash", "wait"}, run: loseStateMarker},
 		{name: "copy-kafka", weight: 2, args: copyKind, then: []string{"switch-kafka"}, run: func(w *world, _ arguments) { w.kafkaCopy = w.broker.copyTopics(w.ctx) }},
-		{name: "switch-kafka", args: copyKind, run: switchKafka},
+		{name: "switch-kafka", args: copyKind, risks: endsSnapshots | strandsPosition, run: switchKafka},
 	}
 }
 
 func loseTopic(w *world, args arguments) {
 	if topic := w.cluster.settings.changeTopic(args[0]); w.broker.cluster.DeleteTopic(topic) == nil {
-		excuseUnwatched(w, topic)
+		declareLostRecords(w, damage{source: "lose-topic", defects: lacksRows | unfinished, topic: topic})
 	}
 }
 
-// excuseUnwatched excuses the loss of records that precede finalize, because raft lacks their offsets.
-func excuseUnwatched(w *world, topic string) {
-	if w.trace.beganBelowLevel4() {
-		w.ledger.grant(excuse{source: "Kafka fault below level 4", accepted: true, defects: anyDefect, topic: topic, through: untilNextStart})
+// loseMarker writes to a table, and the next commit gets no marker in its topic. An abort then loses the records.
+func loseMarker(w *world, args arguments) {
+	if w.trace.beganBelowLevel4() { // raft would lack the offsets that reveal the loss
+		return
 	}
+	topic := w.cluster.settings.changeTopic(args[0])
+	writeWithoutMarker(w, args[0], topic, func() {
+		w.trace.count("effect", "lost-marker")
+		w.ledger.declare(damage{source: "lose-marker", defects: lacksChanges, topic: topic, from: w.ledger.progress.firstUnread()})
+		w.ledger.declare(damage{source: "lose-marker", defects: unfinished, topic: topic})
+	})
+}
+
+func loseStateMarker(w *world, args arguments) {
+	if !avoids(w, hangingState) {
+		writeWithoutMarker(w, args[0], target.StateTopic(connectorName), func() {})
+	}
+}
+
+// writeWithoutMarker returns when the marker is lost, or after a few seconds without a commit.
+func writeWithoutMarker(w *world, table, topic string, onLost func()) {
+	ctx, cancel := context.WithTimeout(w.ctx, 3*time.Second)
+	defer cancel()
+	defer w.broker.loseMarker(topic, 0, func() {
+		w.trace.printf("LOST the marker in %s", topic)
+		onLost()
+		cancel()
+	})()
+	inApplication(writeRows)(w, arguments{table, "0"})
+	<-ctx.Done()
+}
+
+// declareLostRecords requires no report for records that precede finalize, because raft lacks their offsets.
+func declareLostRecords(w *world, d damage) {
+	if w.trace.beganBelowLevel4() {
+		d.evidence = byNothing
+	}
+	w.ledger.declare(d)
 }
 
 func loseStateTopic(w *world, _ arguments) {
@@ -47,11 +87,11 @@ func switchKafka(w *world, args arguments) {
 	if state, ok := current[stateTopic]; ok && args[0] == "mirror" {
 		kept[stateTopic] = state
 	}
-	w.ledger.grant(excuse{source: "fault switch-kafka", defects: unfinished}) // the copy may lack the state with a signal
-	if w.cluster.raft.stored().State.N == 0 {                                 // raft was lost too
+	w.ledger.declare(damage{source: "switch-kafka", evidence: byMark, defects: unfinished}) // the copy may lack the state with a signal
+	if w.cluster.raft.stored().State.N == 0 {                                               // raft was lost too
 		losePosition(w)
 	}
-	excuseUnwatched(w, "")
+	declareLostRecords(w, damage{source: "switch-kafka", defects: anyDefect})
 	w.broker.close()
 	w.broker, w.kafkaCopy = startBroker(w.ctx, w.network, id, kept), nil
 	w.repairs.broker.Store(w.broker)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cdcd/internal/test/env/simnet"
+	"cdcd/internal/test/env/virtual"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink/target"
@@ -17,6 +18,7 @@ func nodeFaults() []action {
 	anyPeer := oneOf("kafka", "kafka", "database", "database", "server0")
 	return []action{
 		{name: "crash", weight: 7, run: func(w *world, _ arguments) { restartOn(w, w.cluster.raft) }},
+		{name: "downtime", weight: 2, args: []argument{oneOf("2", "6", "8", "30")}, run: skipDays},
 		{name: "hand-over", weight: 2, args: []argument{durationUpTo(maxOverlap)}, run: func(w *world, args arguments) { w.cluster.handOver(w.ctx, args.duration(0)) }},
 		{name: "cut", weight: 4, args: []argument{anyPeer}, run: func(w *world, args arguments) { w.network.disturb(args[0], simnet.Link{Down: true}, 0) }},
 		{name: "outage", weight: 3, args: []argument{anyPeer, durationUpTo(90 * time.Second)}, run: func(w *world, args arguments) {
@@ -26,9 +28,9 @@ func nodeFaults() []action {
 			w.network.disturb(args[0], simnet.Link{Delay: args.duration(1)}, 10*time.Second)
 		}},
 		{name: "lose-quorum", weight: 2, args: []argument{durationUpTo(10 * time.Second)}, run: func(w *world, args arguments) { w.cluster.raft.loseQuorum(args.duration(0)) }},
-		{name: "lose-data-dir", weight: 2, run: func(w *world, _ arguments) { replaceRaft(w, newRaft(w.trace, w.cluster.raft.level())) }},
+		{name: "lose-data-dir", weight: 2, risks: strandsPosition, run: func(w *world, _ arguments) { replaceRaft(w, newRaft(w.trace, w.cluster.raft.level())) }},
 		{name: "backup-data-dir", weight: 1, then: []string{"restore-data-dir"}, run: func(w *world, _ arguments) { w.raftCopy = w.cluster.raft.clone() }},
-		{name: "restore-data-dir", run: restoreDataDir},
+		{name: "restore-data-dir", risks: strandsPosition, run: restoreDataDir},
 	}
 }
 
@@ -36,6 +38,34 @@ func restartOn(w *world, r *raft) {
 	w.cluster.crashAll()
 	w.cluster.raft = r
 	w.cluster.startNode(w.ctx)
+}
+
+const (
+	day = 24 * time.Hour
+	// markLifetime is how long a table that no longer exists keeps its mark.
+	markLifetime = 7 * day
+)
+
+// skipDays crashes cdcd, and starts it some days later. A running one would spend them on heartbeats.
+func skipDays(w *world, args arguments) {
+	d := time.Duration(args.number(0)) * day
+	w.cluster.crashAll()
+	w.app.submit(func() { w.app.commitAll(false) })
+	w.app.wait()
+	if virtual.Since(w.trace.began)+d > markLifetime && w.trace.occurred("action", "drop", "rename", "replace") && avoids(w, expiredMark) {
+		d = 0
+	}
+	virtual.Sleep(d)
+	w.cluster.startNode(w.ctx)
+}
+
+func sumDowntime(steps []step) (sum time.Duration) {
+	for _, s := range steps {
+		if s.action == "downtime" {
+			sum += time.Duration(s.args.number(0)) * day
+		}
+	}
+	return sum
 }
 
 func restoreDataDir(w *world, _ arguments) {
@@ -54,7 +84,7 @@ func replaceRaft(w *world, r *raft) {
 	}
 	keepsNote := read(r, func(s *offsets.State) bool { return new(s.Marks(connectorName).Clone()).Note("previous-config") != "" })
 	if w.trace.occurred("effect", notedEdit) && !keepsNote && !slices.ContainsFunc(w.cluster.raft.history(), hasLists) {
-		w.ledger.grant(excuse{source: "fault lost-previous-lists", accepted: true, defects: lacksChanges | unfinished, through: untilNextStart})
+		w.ledger.declare(damage{source: "lost-previous-lists", evidence: byNothing, defects: lacksChanges | unfinished, through: untilNextStart})
 	}
 	restartOn(w, r)
 }
@@ -66,8 +96,9 @@ const lostPosition = "lost-position"
 func losePosition(w *world) {
 	w.trace.count("effect", lostPosition)
 	w.ledger.touch(lostPosition, "")
-	w.ledger.grant(excuse{source: "fault " + lostPosition, defects: repeat | unfinished, through: untilNextStart})
-	w.ledger.grant(excuse{source: "fault " + lostPosition, defects: lacksDeletes, removed: true, through: untilNextStart})
+	w.ledger.declareNewSnapshot(lostPosition, untilNextStart)
+	w.ledger.declare(damage{source: lostPosition, evidence: byMark, defects: repeat | unfinished, through: untilNextStart})
+	w.ledger.declare(damage{source: lostPosition, evidence: byMark, defects: lacksDeletes, removed: true, through: untilNextStart})
 	w.ledger.hideUndo()
 	if w.trace.occurred("effect", secretRenamed) { // the lineage is lost too
 		w.operator.coverNames()

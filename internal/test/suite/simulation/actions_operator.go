@@ -42,7 +42,7 @@ func operatorActions() []action {
 		{name: "pause-snapshot", weight: 1, then: []string{"resume-snapshot"}, run: send("pause-snapshot")},
 		{name: "resume-snapshot", run: send("resume-snapshot")},
 		{name: "dismiss", weight: 2, run: dismissMarks},
-		{name: "stop-snapshot", weight: 1, run: send("stop-snapshot")},
+		{name: "stop-snapshot", weight: 1, risks: endsSnapshots, run: send("stop-snapshot")},
 	}
 }
 
@@ -59,7 +59,14 @@ func describeSnapshot(w *world, args arguments) (data string, o obligation) {
 	if w.cluster.settings.outputs()[o.topic] == "" && table == contractTable {
 		o.topic = "" // only the contract receives the rows
 	}
+	w.trace.count("snapshot", "of "+table)
+	if s := w.cluster.settings; w.ledger.mayBeUnknown(table) || !w.journal.hasKey(table) || (kind == "incremental" && !s.hasGTIDs() && !s.hasSignalTable()) {
+		w.ledger.declareRisks("unsupported snapshot", endsSnapshots, table)
+	}
 	if args[2] == "conditional" {
+		if w.cluster.settings.level() < offsets.Level3 { // raft cannot store the condition
+			w.ledger.declare(damage{source: "condition below level 3", defects: unfinished, table: table, conditional: true, through: untilCaughtUp})
+		}
 		o.minID = idAt(3)
 		filter := fmt.Sprint("id >= ", o.minID)
 		if kind == "blocking" {

@@ -62,6 +62,9 @@ func (s *store) PruneTables(ctx context.Context, c offsets.PruneTables) error {
 		if s.raft.trace.count("effect", "pruned"); !reflect.DeepEqual(before, describeFloor()) {
 			s.raft.trace.violate("pruned a needed definition", "version %d has changed", c.Floor)
 		}
+		if s.node != "" && !s.raft.trace.occurred("action", "purge", "expire", "restore", "failover", "reload-replica") {
+			s.raft.trace.violate("pruned a needed definition", "version %d is the floor, although the servers have their whole binlog", c.Floor)
+		}
 		return nil
 	})
 }

@@ -44,12 +44,12 @@ type hiddenWrite struct {
 	stamp stamp
 }
 
-// excuseUndoneHidden excuses the rows whose hidden writes a restore undoes. The binlog shows neither change.
-func excuseUndoneHidden(w *world, kept, now stamp) {
+// declareUndoneHidden declares the rows whose hidden writes a restore undoes. The binlog shows neither change.
+func declareUndoneHidden(w *world, kept, now stamp) {
 	for _, h := range w.damage.hidden {
 		for id, history := range w.journal.histories(h.table) {
 			if h.stamp > kept && slices.ContainsFunc(history, func(c change) bool { return c.stamp == h.stamp }) {
-				w.ledger.grant(excuse{source: "fault hidden-write", accepted: true, defects: lacksChanges, table: h.table, id: id, from: now, through: now})
+				w.ledger.declare(damage{source: "hidden-write", evidence: byNothing, defects: lacksChanges, table: h.table, id: id, from: now, through: now})
 			}
 		}
 	}
@@ -72,10 +72,10 @@ func writeWithoutLog(w *world, args arguments) {
 			}
 			statement = w.app.insertRows(table, version, id)
 			if w.ledger.wasTouched(table, []string{"create"}) { // the connector may assume that later DDL changes no row
-				w.ledger.grant(excuse{source: "fault hidden-write", accepted: true, defects: stale, table: table, id: id, from: version, through: untilNextStart})
+				w.ledger.declare(damage{source: "hidden-write", evidence: byNothing, defects: stale, table: table, id: id, from: version, through: untilNextStart})
 			}
 		}
-		w.ledger.grant(excuse{source: "fault hidden-write", accepted: true, defects: lacksChanges, from: version, through: version})
+		w.ledger.declare(damage{source: "hidden-write", evidence: byNothing, defects: lacksChanges, from: version, through: version})
 		w.damage.hidden = append(w.damage.hidden, hiddenWrite{table, version})
 		catchUp(w)
 		for _, server := range w.db.servers {
@@ -134,6 +134,7 @@ func requestVerification(w *world, args arguments) {
 	if scheduler == nil {
 		return
 	}
+	w.trace.count("effect", "verification-requested")
 	ctx, cancel := context.WithTimeout(w.ctx, commandTimeout)
 	defer cancel()
 	_, err := scheduler.Request(ctx, status.VerifyRequest{Tables: args[:1], Repair: args[1] == "repair"})

@@ -3,12 +3,10 @@ package simulation
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
 	"cdcd/connector"
-	"cdcd/event"
 	"cdcd/schema"
 )
 
@@ -42,7 +40,7 @@ func signalPosition(w *world, args arguments) {
 		data = fmt.Sprintf(`{"binlog_filename": %q, "binlog_position": %s}`, file, offset)
 	}
 	w.ledger.touch("moved", "")
-	w.operator.excuseMove(w.cluster.raft.stored().State.Position, o.stamp)
+	w.operator.declareMove(w.cluster.raft.stored().State.Position, o.stamp)
 	w.operator.signal("set-binlog-position", data, nil)
 }
 
@@ -51,17 +49,7 @@ func signalPosition(w *world, args arguments) {
 func applyRemedy(w *world) bool {
 	reason := w.cluster.status().Reason()
 	if reason == nil {
-		// A backfill cannot finish if an undetected restore has hidden DDL.
-		const phrase = "cannot backfill a table"
-		hasFailed := func(b event.Backfill) bool {
-			return w.cluster.observer.hasLogged(phrase + "; fix the cause and restart the connector table=" + b.Table.String())
-		}
-		stuck := w.trace.occurred("effect", "hidden-undo") && slices.ContainsFunc(w.cluster.status().State.Signals.Backfilling(), hasFailed)
-		if stuck {
-			w.trace.count("stop", phrase)
-			w.operator.reset("now")
-		}
-		return stuck
+		return false
 	}
 	message := reason.Error()
 	s, ok := explainStop(w.trace, message)

@@ -20,7 +20,7 @@ func writeActions() []action {
 		{name: "poison", weight: 1, args: key, run: inApplication(poisonRow)},
 		{name: "statement-format", weight: 2, args: key, run: inApplication(writeStatement)},
 		{name: "begin", weight: 2, args: key, then: outcomes, run: inApplication(func(w *world, args arguments) { w.app.begin(args[0], false, mixedWrites(w, args)) })},
-		{name: "prepare", weight: 3, args: key, then: outcomes, run: inApplication(func(w *world, args arguments) { w.app.begin(args[0], true, mixedWrites(w, args)) })},
+		{name: "prepare", weight: 3, args: key, then: outcomes, run: inApplication(prepareBranch)},
 		{name: "commit", args: table, run: inApplication(func(w *world, args arguments) { w.app.finish(args[0], "COMMIT") })},
 		{name: "rollback", args: table, run: inApplication(func(w *world, args arguments) { w.app.finish(args[0], "ROLLBACK") })},
 	}
@@ -54,6 +54,14 @@ func mixedWrites(w *world, args arguments) func(stamp) []string {
 func writeRows(w *world, args arguments) {
 	w.app.change(written, args[0], func(version stamp) []string {
 		return slices.Concat([]string{"BEGIN"}, mixedWrites(w, args)(version), []string{"COMMIT"})
+	})
+}
+
+// prepareBranch leaves an XA branch prepared. A connector that starts before its commit may not find its rows.
+func prepareBranch(w *world, args arguments) {
+	w.app.begin(args[0], true, func(version stamp) []string {
+		w.ledger.declare(damage{source: "prepare", defects: lacksChanges | unfinished, table: args[0], operation: version, through: forever})
+		return mixedWrites(w, args)(version)
 	})
 }
 
@@ -93,6 +101,7 @@ func moveKey(w *world, args arguments) {
 		}
 		if w.trace.occurred("option", "snapshot=initial_only") { // a resumed snapshot can miss the row
 			w.ledger.touch("unstreamed-key", table)
+			w.ledger.declareRisks("unstreamed-key", endsSnapshots, table)
 		}
 		return []string{fmt.Sprintf("%s, id = %d WHERE id = %d", updateRows(table, version), to, from)}
 	})
@@ -122,6 +131,9 @@ func churn(w *world, args arguments) {
 // poisonRow writes a value that makes the transform of drops=letters fail.
 func poisonRow(w *world, args arguments) {
 	w.app.change(written, args[0], func(version stamp) []string {
+		for i := range int64(3) { // a snapshot or a rename can meet the value later
+			w.ledger.declare(damage{source: "poison", defects: lacksChanges | unfinished, id: idAt(args.number(1)) + i, from: version, through: forever})
+		}
 		return []string{fmt.Sprintf("UPDATE %s SET version = %d, amount = 0%s", args[0], version, nearKey(args.number(1)))}
 	})
 }

@@ -24,7 +24,8 @@ type application struct {
 	jobs    chan func()
 	pending sync.WaitGroup
 
-	hasSecret bool // secretTable has the hidden column
+	hasSecret  bool // secretTable has the hidden column
+	hasParents bool // childTable has the foreign key
 
 	// Only jobs use these fields.
 	session     session
@@ -46,6 +47,7 @@ func startApplication(ctx context.Context, db *database, j *journal, t *trace) *
 	go func() {
 		for job := range a.jobs {
 			t.guard(job)
+			j.queued.Add(-1)
 			a.pending.Done()
 		}
 	}()
@@ -54,6 +56,7 @@ func startApplication(ctx context.Context, db *database, j *journal, t *trace) *
 
 func (a *application) submit(job func()) {
 	a.pending.Add(1)
+	a.journal.queued.Add(1)
 	a.jobs <- job
 }
 
@@ -83,6 +86,10 @@ func (a *application) setUp() {
 			a.exec(a.createTable(table))
 			a.readDefinitions([]string{table})
 			a.exec(a.insertRows(table, version, ids...))
+		}
+		if a.hasParents {
+			a.createParents(version)
+			a.readDefinitions([]string{childTable})
 		}
 	})
 	a.db.catchUp(a.ctx)

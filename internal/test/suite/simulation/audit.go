@@ -15,7 +15,7 @@ import (
 // The verdicts on a topic.
 const (
 	topicEqual   = "equal"
-	topicExcused = "excused"
+	topicDamaged = "damaged"
 )
 
 // audit checks all topics, once the connector has caught up.
@@ -23,14 +23,14 @@ func audit(w *world) {
 	if w.trace.occurred("action", markRules()[mark.Target].causes...) {
 		virtual.Sleep(time.Minute) // the sink checks its topics periodically
 	}
-	excuseLetters(w)
+	admitLetters(w)
 	if w.trace.occurred("option", "drops=updates") { // the stream does not publish them either
-		w.ledger.excuseLags("option drops=updates", setupStamp, w.journal.stamp())
+		w.ledger.declareLags("drops=updates", setupStamp, w.journal.stamp())
 	}
 	if w.cluster.settings.keepsKeys(contractTable) { // the table gets no mark for removed rows
-		w.ledger.grant(excuse{source: "option keep-keys=on", defects: lacksDeletes, table: contractTable, removed: true})
+		w.ledger.declare(damage{source: "keep-keys=on", evidence: byMark, defects: lacksDeletes, table: contractTable, removed: true})
 	}
-	w.cluster.observer.excuseDelivery(w.cluster.settings)
+	w.ledger.declareDelivery(w.cluster.settings)
 	current := w.cluster.settings.outputs()
 	for topic, table := range allOutputs() {
 		if current[topic] != "" && !isHelper(table) {
@@ -61,7 +61,7 @@ func rowChecks(w *world, topic, table string) map[int64]rowCheck {
 }
 
 func auditRecords(w *world, topic string, id int64, c rowCheck) {
-	if c.hasWrongValue() && !w.trace.occurred("effect", "erased-ddl") { // see "Limits" in docs/internals/simulation.md
+	if c.hasWrongValue() {
 		w.trace.violate("wrong value", "topic %s, key %d: %s", topic, id-firstID, c)
 	}
 	var overlap time.Duration
@@ -75,47 +75,83 @@ func auditRecords(w *world, topic string, id int64, c rowCheck) {
 	}
 }
 
-func auditTopic(w *world, topic, table string) string {
-	checks, obligations := rowChecks(w, topic, table), w.ledger.listObligations(topic)
-	for _, o := range obligations {
-		auditReceipt(w, o, checks)
-	}
-	verdict, marked := topicEqual, markedDefects(w, topic)
-	removed := w.ledger.wasTouched(table, markRules()[mark.Removed].causes)
-	if w.trace.occurred("effect", lostPosition) && removed {
-		marked |= extra // a new connector knows nothing of the tables that no longer exist
+// topicAudit judges the rows of one topic.
+type topicAudit struct {
+	topic, table string
+	ledger       *ledger
+	obligations  []obligation
+	marked       defect // the differences that may remain
+	removed      bool   // see finding.removed
+}
+
+func newTopicAudit(w *world, topic, table string) topicAudit {
+	a := topicAudit{topic, table, w.ledger, w.ledger.listObligations(topic), markedDefects(w, topic), w.ledger.wasTouched(table, append(markRules()[mark.Removed].causes, "cascade"))}
+	if w.trace.occurred("effect", lostPosition) && a.removed {
+		a.marked |= extra // a new connector knows nothing of the tables that no longer exist
 	}
 	if w.cluster.settings.keepsKeys(table) {
-		marked |= extra // a verification clears the marks regardless of extra keys
+		a.marked |= extra // a verification clears the marks regardless of extra keys
 	}
-	if topic != contractTopic && w.trace.occurred("option", "drops=updates") {
-		marked |= stale // a dropped key change can hide a row from the snapshot that clears the mark
+	return a
+}
+
+// judge returns the sources of a row's declared and reported defects, and a violation for each other defect.
+func (a topicAudit) judge(id int64, c rowCheck) (sources []string, violations []violation) {
+	findings := c.compareLast()
+	if findings != nil {
+		findings[0].unmarked = findings[0].defect&a.marked == 0
+	}
+	findings = slices.Concat(findings, c.compareSequence(), c.compareRecords())
+	for _, o := range a.obligations {
+		findings = append(findings, c.compareSnapshot(o)...)
+	}
+	requested := a.ledger.trace.times("snapshot", "of "+a.table)
+	for _, f := range findings {
+		if f.overtaken != 0 && f.overtaken <= a.ledger.progress.lastBeforeStream() { // the change replaces the snapshot row
+			continue
+		}
+		f.table, f.topic, f.id, f.removed = a.table, a.topic, id, a.removed
+		source, isShown := a.ledger.explain(f)
+		if isShown {
+			sources = append(sources, source)
+			continue
+		}
+		if f.defect == reread && requested > 0 {
+			requested--
+			continue
+		}
+		reason := "no fault explains it"
+		if source != "" {
+			reason = "cdcd does not report this effect of " + source
+		}
+		violations = append(violations, violation{f.defect.String(), fmt.Sprintf("%s: topic %s, key %d, operation %d: %s", reason, a.topic, id-firstID, f.stamp, c)})
+	}
+	return sources, violations
+}
+
+func auditTopic(w *world, topic, table string) string {
+	if mayRepair(w) && w.ledger.mayLackChanges(table, topic) { // the stream may correct a key first
+		w.ledger.declare(damage{source: "repair", defects: reread, evidence: byNothing, topic: topic})
+	}
+	a, checks, verdict := newTopicAudit(w, topic, table), rowChecks(w, topic, table), topicEqual
+	for _, o := range a.obligations {
+		auditReceipt(w, o, checks)
 	}
 	for _, id := range slices.Sorted(maps.Keys(checks)) {
 		c := checks[id]
 		auditRecords(w, topic, id, c)
-		findings := c.compareLast()
-		if findings != nil {
-			admitted := marked
-			if w.ledger.wasTouched(table, []string{"alter-key"}) && w.cluster.observer.hasLogged("cleared marks by=verification") {
-				admitted |= c.unverifiable()
-			}
-			verdict, findings[0].unmarked = topicExcused, findings[0].defect&admitted == 0
+		if c.compareLast() != nil {
+			verdict = topicDamaged
 		}
-		findings = append(findings, c.compareSequence()...)
-		if w.trace.occurred("effect", "erased-ddl") && slices.ContainsFunc(findings, isUnknownChange) {
-			continue
+		sources, violations := a.judge(id, c)
+		if sources == nil && violations == nil && w.trace.onCleanRow != nil {
+			w.trace.onCleanRow(a, id, c)
 		}
-		for _, o := range obligations {
-			findings = append(findings, c.compareSnapshot(o)...)
+		for _, source := range sources {
+			w.trace.count("damage", source)
 		}
-		for _, f := range findings {
-			f.table, f.topic, f.id, f.removed = table, topic, id, removed
-			if source := w.ledger.findExcuse(f); source != "" {
-				w.trace.count("excuse", source)
-			} else {
-				w.trace.violate(f.defect.String(), "topic %s, key %d, operation %d, unmarked=%t: %s", topic, id-firstID, f.stamp, f.unmarked, c)
-			}
+		for _, v := range violations {
+			w.trace.violate(v.property, "%s", v.detail)
 		}
 	}
 	if len(checks) > 0 {
@@ -124,21 +160,18 @@ func auditTopic(w *world, topic, table string) string {
 	return verdict
 }
 
-// isUnknownChange reports whether a record matches no operation, as one with wrong values does.
-func isUnknownChange(f finding) bool { return f.defect == repeat && f.stamp == 0 }
-
-// excuseLetters excuses the rows that the dead letter topic names.
-func excuseLetters(w *world) {
+// admitLetters records the rows that the dead letter topic names.
+func admitLetters(w *world) {
 	for _, r := range w.broker.read(w.ctx, letterTopic) {
 		var l letter
 		check(json.Unmarshal(r.Value, &l))
 		table := l.Database + "." + l.Table
-		e := excuse{source: "dead letter", defects: lacksChanges | unfinished, topic: l.Prefix + "." + table, id: l.Key.ID}
+		e := damage{source: "dead letter", defects: lacksChanges | unfinished, topic: l.Prefix + "." + table, id: l.Key.ID}
 		for _, ch := range w.journal.histories(table)[e.id] {
 			if ch.row.exists() && ch.row.Amount == 0 {
 				e.through = ch.stamp
 			}
 		}
-		w.ledger.grant(e)
+		w.ledger.admit(e)
 	}
 }

@@ -37,7 +37,8 @@ func startBroker(ctx context.Context, network *network, id int, topics map[strin
 		l, err := network.Listen(kind, address)
 		return editedListener{l, &b.responses}, err
 	}
-	b.cluster = must(kfake.NewCluster(kfake.Ports(network.kafkaPorts...), kfake.ListenFn(listen), kfake.ClusterID(fmt.Sprint("kafka", id)), kfake.DefaultNumPartitions(network.partitions)))
+	b.cluster = must(kfake.NewCluster(kfake.Ports(network.kafkaPorts...), kfake.ListenFn(listen), kfake.ClusterID(fmt.Sprint("kafka", id)),
+		kfake.DefaultNumPartitions(network.partitions), kfake.BrokerConfigs(map[string]string{"log.retention.ms": "-1"})))
 	b.client = must(kgo.NewClient(kgo.SeedBrokers(kafkaAddress), kgo.Dialer(network.Host().Dial), kgo.DisableClientMetrics(),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.DisableIdempotentWrite()))
 	var records []*kgo.Record
@@ -71,7 +72,7 @@ func (b *broker) readPartitions(ctx context.Context, topic string) (partitions [
 
 func (b *broker) fetch(ctx context.Context, topic string, p *kfake.PartitionInfo) []*kgo.Record {
 	partition := kmsg.NewFetchRequestTopicPartition()
-	partition.Partition, partition.PartitionMaxBytes = p.Partition, math.MaxInt32
+	partition.Partition, partition.FetchOffset, partition.PartitionMaxBytes = p.Partition, p.LogStartOffset, math.MaxInt32
 	request := kmsg.NewPtrFetchRequest()
 	request.IsolationLevel, request.Rack = 1, checkerRack
 	request.Topics = []kmsg.FetchRequestTopic{{Topic: topic, TopicID: b.cluster.TopicInfo(topic).TopicID, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}

@@ -21,7 +21,7 @@ func TestBroker_LoseMarker(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			defer virtual.Sleep(time.Minute)
-			w := openWorld(t.Context(), defaultSettings(), newBackend(mysqlsim.Start), newTrace(), t.TempDir())
+			w := openWorld(t.Context(), scenario{settings: defaultSettings()}, newBackend(mysqlsim.Start), newTrace(), t.TempDir())
 			defer w.close()
 			awaitStream(w)
 			w.broker.loseMarker(topic, 0, func() { w.trace.printf("lost a marker") })

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -102,6 +103,9 @@ func (c rowCheck) compareLast() []finding {
 	case !want.row.exists():
 		f.defect = extra
 	case slices.ContainsFunc(c.history[i:], func(ch change) bool { return !ch.row.exists() }):
+		if have.Note = want.row.Note; have == want.row && !current.row.exists() { // no snapshot updates a key without a row
+			return nil
+		}
 		f.defect |= extra // a dropped key change may have hidden the row from a snapshot
 	}
 	return []finding{f}
@@ -123,7 +127,10 @@ func (c rowCheck) compareSequence() (findings []finding) {
 		next := c.locate(r, at)
 		if next < 0 {
 			next = max(c.locate(r, 0), 0)
-			findings = append(findings, finding{defect: repeat, stamp: c.history[next].stamp})
+			findings = append(findings, finding{defect: repeat, stamp: c.history[next].stamp, last: c.lastRepeated(r, next)})
+		}
+		if n == 0 && next > 0 && !r.confirms() && r.before.exists() {
+			findings = append(findings, c.describeOvertaken(next)...)
 		}
 		// The first record also stands for the changes before the snapshot.
 		for i := newest + 1; n > 0 && i < next; i++ {
@@ -140,6 +147,41 @@ func (c rowCheck) compareSequence() (findings []finding) {
 	return findings
 }
 
+// lastRepeated returns the last operation that a record can repeat if it leads back to state i.
+func (c rowCheck) lastRepeated(r record, i int) stamp {
+	if r.confirms() || i == 0 {
+		return forever
+	}
+	return c.history[i].committed
+}
+
+// describeOvertaken returns the finding for a row whose first record is an update or a delete.
+func (c rowCheck) describeOvertaken(next int) []finding {
+	findings := rowCheck{history: c.history[:next], dropsUpdates: c.dropsUpdates}.compareLast()
+	for i := range findings {
+		findings[i].overtaken = c.history[next].stamp
+	}
+	return findings
+}
+
+// compareRecords finds the snapshot rows that repeat a record, and the wrong numbers of tombstones.
+func (c rowCheck) compareRecords() (findings []finding) {
+	for i, r := range c.records {
+		d := r.compareTombstones()
+		switch previous := lastOf(c.records[:i]); {
+		case d != 0, r.after != previous.after:
+		case r.op == "r":
+			d = reread
+		case r.op == "u" && r.before == r.after && r.seen > 0 && r.seen <= previous.seen:
+			d = repeat
+		}
+		if d != 0 { // the record may stand for any operation since the row got its state
+			findings = append(findings, finding{defect: d, stamp: c.history[max(c.firstState(cmp.Or(r.after, r.before), 0), 0)].stamp, last: forever})
+		}
+	}
+	return findings
+}
+
 // isRecordOf reports whether r is the streamed record of the change to state i.
 func (c rowCheck) isRecordOf(r record, i int) bool {
 	return c.history[i].cause != unlogged && c.history[i-1].row == r.before && c.history[i].row == r.after
@@ -147,8 +189,7 @@ func (c rowCheck) isRecordOf(r record, i int) bool {
 
 // locate returns the state to which a record leads from the state at, or -1 if it leads back.
 func (c rowCheck) locate(r record, at int) int {
-	// Snapshots, truncations, repairs and updates of other columns may confirm the current state.
-	if r.op == "r" || r.before == r.after || r.isRepairDelete() {
+	if r.confirms() {
 		return c.firstState(r.after, at)
 	}
 	for i := at + 1; i < len(c.history); i++ {
@@ -159,12 +200,19 @@ func (c rowCheck) locate(r record, at int) int {
 	return -1
 }
 
-// unverifiable returns the defects that a verification ignores, because the last record has no key.
-func (c rowCheck) unverifiable() defect {
-	if lastOf(c.records).keyless {
-		return extra
+// isExactSince reports whether each change since an earlier check has one record, and each record a change.
+func (c rowCheck) isExactSince(earlier rowCheck) bool {
+	records := c.records[len(earlier.records):]
+	for i := max(len(earlier.history), 1); i < len(c.history); i++ {
+		if c.isDropped(c.history[i]) {
+			continue
+		}
+		if len(records) == 0 || records[0].op == "r" || !c.isRecordOf(records[0], i) || records[0].compareTombstones() != 0 {
+			return false
+		}
+		records = records[1:]
 	}
-	return 0
+	return len(records) == 0
 }
 
 // goesBack reports whether the row has not had the state of a repair's record since that of the previous record.

@@ -10,7 +10,7 @@ func TestRowCheck(t *testing.T) {
 	v := func(version stamp) row { return row{firstID, version, amountAt(version), noteText} }
 	history := []change{{}, {stamp: 1, row: v(1)}, {stamp: 2, row: v(2), cause: updated}, {stamp: 3}, {stamp: 4, row: v(4)}}
 	read, update := record{op: "r", after: v(1)}, record{op: "u", before: v(1), after: v(2)}
-	remove, insert := record{op: "d", before: v(2)}, record{op: "c", after: v(4)}
+	remove, insert := record{op: "d", before: v(2), tombstones: 1}, record{op: "c", after: v(4)}
 	for name, tt := range map[string]struct {
 		check rowCheck
 		want  []defect
@@ -23,12 +23,15 @@ func TestRowCheck(t *testing.T) {
 		"dropped update":            {rowCheck{history[:3], []record{read}, true}, nil},
 		"dropped update and no row": {rowCheck{history[:3], nil, true}, []defect{missing}},
 		"lost delete":               {rowCheck{history[:4], []record{read, update}, false}, []defect{extra}},
+		"lost insert":               {rowCheck{history[:3], []record{update}, false}, []defect{missing}},
+		"lost tombstone":            {rowCheck{history[:4], []record{read, update, {op: "d", before: v(2)}}, false}, []defect{noTombstone}},
+		"repeated snapshot row":     {rowCheck{history[:2], []record{read, read}, false}, []defect{reread}},
 		"gap":                       {rowCheck{history, []record{read, remove, insert}, false}, []defect{gap}},
 		"duplicate":                 {rowCheck{history, []record{read, update, update, remove, insert}, false}, []defect{repeat}},
-		"old snapshot row":          {rowCheck{history[:3], []record{update, read}, false}, []defect{stale, repeat}},
+		"old snapshot row":          {rowCheck{history[:3], []record{update, read}, false}, []defect{stale, missing, repeat}},
 	} {
 		var got []defect
-		for _, f := range append(tt.check.compareLast(), tt.check.compareSequence()...) {
+		for _, f := range slices.Concat(tt.check.compareLast(), tt.check.compareSequence(), tt.check.compareRecords()) {
 			got = append(got, f.defect)
 		}
 		if !slices.Equal(got, tt.want) || tt.check.hasWrongValue() {
@@ -62,22 +65,6 @@ func TestGoesBack(t *testing.T) {
 	} {
 		if got := c.goesBack(tt.previous, tt.repair); got != tt.want {
 			t.Errorf("%s: got %t, want %t", name, got, tt.want)
-		}
-	}
-}
-
-func TestExcuse(t *testing.T) {
-	e := excuse{defects: lacksDeletes, table: "a", from: 2, through: 5, granted: time.Unix(10, 0)}
-	for f, want := range map[finding]bool{
-		{defect: extra, table: "a", stamp: 5}:                          true,
-		{defect: missing, table: "a", stamp: 5}:                        false,
-		{defect: extra, table: "b", stamp: 5}:                          false,
-		{defect: extra, table: "a", stamp: 6}:                          false,
-		{defect: extra, table: "a", stamp: 1}:                          false,
-		{defect: extra, table: "a", stamp: 5, since: time.Unix(11, 0)}: false,
-	} {
-		if e.covers(f) != want {
-			t.Errorf("covers(%+v) = %t", f, !want)
 		}
 	}
 }

@@ -19,11 +19,19 @@ type action struct {
 	then      []string
 	needs     func(settings) bool // if set, the action does nothing in other scenarios
 	takesText bool                // the rest of the line is the only argument
+	risks     risk                // its own function declares any other damage
 	run       func(*world, arguments)
 }
 
 func actions() []action {
-	return slices.Concat(writeActions(), ddlActions(), operatorActions(), resetActions(), repairActions(), nodeFaults(), databaseFaults(), kafkaFaults(), brokerFaults(), trafficActions(), pruneActions(), hideActions(), expectations())
+	return slices.Concat(writeActions(), ddlActions(), operatorActions(), resetActions(), repairActions(), nodeFaults(), databaseFaults(), kafkaFaults(), brokerFaults(), trafficActions(), pruneActions(), hideActions(), cascadeActions(), expectations())
+}
+
+func listNames(list []action) (names []string) {
+	for _, a := range list {
+		names = append(names, a.name)
+	}
+	return names
 }
 
 func findAction(name string) (action, bool) {

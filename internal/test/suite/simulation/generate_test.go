@@ -28,7 +28,7 @@ func TestGenerate(t *testing.T) {
 		}
 	}
 	for name, n := range drawn {
-		if n == 0 && (strings.HasPrefix(name, "option ") || strings.HasPrefix(name, "action ")) {
+		if n == 0 && !strings.HasSuffix(name, "=reach") && (strings.HasPrefix(name, "option ") || strings.HasPrefix(name, "action ")) {
 			t.Errorf("%s is never drawn", name)
 		}
 	}

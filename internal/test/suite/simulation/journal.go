@@ -3,7 +3,10 @@ package simulation
 import (
 	"maps"
 	"math"
+	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -44,6 +47,8 @@ type operation struct {
 // journal is the truth that topics are compared with: each state of each row, as SELECT returned it
 // after each operation. It is safe for concurrent use.
 type journal struct {
+	queued atomic.Int32 // the application's unfinished jobs
+
 	mu         sync.Mutex
 	now        stamp
 	tables     map[string]map[int64][]change
@@ -141,6 +146,23 @@ func (j *journal) find(match func(operation) bool) operation {
 		}
 	}
 	return lastOf(j.operations)
+}
+
+// findLast returns the last operation that matches, or the zero value.
+func (j *journal) findLast(match func(operation) bool) operation {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, o := range slices.Backward(j.operations) {
+		if match(o) {
+			return o
+		}
+	}
+	return operation{}
+}
+
+// hasKey reports whether a table exists and has a primary key.
+func (j *journal) hasKey(table string) bool {
+	return strings.Contains(j.recent(0).definitions[table], "PRIMARY KEY")
 }
 
 // lastOf returns the zero value for an empty slice.

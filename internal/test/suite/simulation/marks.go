@@ -34,14 +34,14 @@ func markRules() map[mark.Reason]markRule {
 			"purge", "expire", "reload-replica", "restore", "failover", // a snapshot needs the binlog since its view opened
 			"lose-state-topic", "switch-kafka", // a failure of the sink aborts a blocking snapshot
 		}, renames...)},
-		mark.Values:   {stale, []string{"alter-values", "alter-key", "dropped-column", "renamed-column", "hiding-edited", "swap-in-snapshot", "hidden-alter", "undo", "reloaded", "tracking-edited"}},
+		mark.Values:   {stale, []string{"alter-values", "alter-key", "dropped-column", "renamed-column", "hiding-edited", "swap-in-snapshot", "hidden-alter", "undo", "reloaded"}},
 		mark.Removed:  {lacksDeletes, append([]string{"truncate"}, renames...)},
 		mark.Replaced: {lacksChanges | unfinished, []string{"replace", "reloaded"}},
-		mark.Skipped:  {lacksChanges | unfinished, []string{"poison", "statement-format", "moved", "started-over", "prepare", "returned", "archive-lacks", lostPosition}},
+		mark.Skipped:  {lacksChanges | unfinished, []string{"poison", "statement-format", "moved", startedOver, "prepare", "returned", "archive-lacks", lostPosition}},
 		mark.Source:   {anyDefect, []string{"restore", "failover", "lag"}},
-		mark.Target:   {anyDefect, []string{"lose-topic", "switch-kafka"}},
-		mark.Cascade:  {0, []string{"hidden-alter", "tracking-edited", "reloaded"}},                       // a swap of unknown definitions may drop a foreign key
-		mark.Verify:   {0, []string{"poison", "lose-topic", "switch-kafka", "undo", "truncate", "stall"}}, // see also mayDiffer,
+		mark.Target:   {anyDefect, []string{"lose-topic", "switch-kafka", "lose-marker"}},
+		mark.Cascade:  {missing | stale | extra, []string{"cascade", "hidden-alter", "reloaded"}},                                            // a swap of unknown definitions may drop a foreign key
+		mark.Verify:   {0, []string{"poison", "lose-topic", "switch-kafka", "undo", "truncate", "stall", "renamed-column", "hiding-edited"}}, // see also mayDiffer
 	}
 }
 
@@ -53,16 +53,16 @@ func topicOf(s settings, o mark.Output) string {
 	return cmp.Or(o.Contract, s.changeTopic(o.Table.String()))
 }
 
-// excuseOf returns the excuse that a mark gives for the operations until now.
-func excuseOf(s settings, key mark.Key) excuse {
-	e := excuse{source: "mark " + string(key.Reason), defects: markRules()[key.Reason].defects, topic: topicOf(s, key.Output)}
+// admissionOf returns the damage that a mark admits for the operations until now.
+func admissionOf(s settings, key mark.Key) damage {
+	e := damage{source: "mark " + string(key.Reason), defects: markRules()[key.Reason].defects, topic: topicOf(s, key.Output)}
 	if key.Output.IsAll() {
 		e.through = untilNextStart
 	}
 	return e
 }
 
-// onMark checks that a new mark has a cause, and grants its excuse.
+// onMark checks that a new mark has a cause, and records what it admits.
 func (o *observer) onMark(s settings, key mark.Key, cause string) {
 	o.trace.count("mark", string(key.Reason))
 	table := key.Output.Table.String()
@@ -75,26 +75,19 @@ func (o *observer) onMark(s settings, key mark.Key, cause string) {
 	mayReplace = mayReplace || key.Reason == mark.Replaced && o.trace.occurred("effect", "hidden-undo") && o.ledger.wasTouched(table, []string{"rename-back"})
 	// If a table is added during a swap, or a reset moves into one, the copy has unknown foreign keys.
 	mayCascade := key.Reason == mark.Cascade && o.ledger.wasTouched(table, []string{"added", "moved"}) && o.ledger.wasTouched(table, []string{"swap"})
+	// cdcd reads foreign keys from the server, where DDL may already have changed them.
+	mayCascade = mayCascade || (key.Reason == mark.Cascade && s.isOn("foreign-key") && o.ledger.wasTouched(table, []string{"rename", "swap", "replace", "drop", "undo"}))
 	if isChecked && !mayReplace && !mayDiffer && !mayCascade && !o.ledger.wasTouched(table, markRules()[key.Reason].causes) {
 		o.trace.violate("mark without a cause", "%s of %s: %s", key.Reason, key.Output, cause)
 	}
-	if strings.HasPrefix(cause, "a table was replaced before a snapshot ended") { // the loaded definitions may lack the copy
-		o.ledger.touch("swap-in-snapshot", table)
+	admitted := admissionOf(s, key)
+	if o.ledger.progress.firstUnread() == 0 { // the mark also stands for the rest of the initial snapshot
+		admitted.through = untilCaughtUp
 	}
-	if strings.HasPrefix(cause, "the topic had records before the connector's first start") {
-		o.ledger.touch("used-topic", table)
+	if key.Reason == mark.Cascade { // further cascades are not logged
+		admitted.through = forever
 	}
-	o.ledger.grant(excuseOf(s, key))
-}
-
-// excuseUsedTopics extends the mark of a topic's older records to a resumed initial snapshot, which omits
-// the deletes of rows that it has not published.
-func (o *observer) excuseUsedTopics(s settings) {
-	for topic, table := range s.outputs() {
-		if o.ledger.wasTouched(table, []string{"used-topic"}) {
-			o.ledger.grant(excuse{source: "mark " + string(mark.Skipped), defects: lacksDeletes, topic: topic})
-		}
-	}
+	o.ledger.admit(admitted)
 }
 
 // parseMarks returns the marks that a markedMessage names.
@@ -123,6 +116,9 @@ func markedDefects(w *world, topic string) (defects defect) {
 	for _, m := range w.cluster.raft.marks() {
 		if topicOf(w.cluster.settings, m.Output) == topic {
 			defects |= markRules()[m.Reason].defects
+			if m.KeyChanged { // no later record replaces those with the old keys
+				defects |= extra
+			}
 		}
 	}
 	return defects
@@ -139,9 +135,9 @@ func dismissMarks(w *world, _ arguments) {
 	cleared, err := recorder.Clear(ctx, mark.Selector{Through: math.MaxUint64}, "dismissal")
 	w.operator.print("dismissed marks", zap.Error(err))
 	for _, key := range cleared {
-		e := excuseOf(w.cluster.settings, key)
-		e.source, e.accepted = "command dismiss", true
-		w.ledger.grant(e)
+		e := admissionOf(w.cluster.settings, key)
+		e.evidence = byNothing
+		w.ledger.admit(e)
 	}
 }
 

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,10 +16,18 @@ import (
 // TestMutants injects bugs that silently leave a topic wrong, and requires that random seeds find each in ten minutes.
 func TestMutants(t *testing.T) {
 	daemontest.SkipUnlessEverything(t)
+	const loss = `\w+ row|gap|wrong value|unfinished snapshot|repair \w+ an? \w+ row`
+	properties := map[mutant.Bug]string{
+		mutant.CommitBeforeMark:     "position before its mark",
+		mutant.RepairOmitsTombstone: "missing tombstone",
+		mutant.RepairRefusesDeletes: "(wrong|mark) after a repair",
+		mutant.EarlyPruning:         "pruned a needed definition",
+	}
 	for _, bug := range []mutant.Bug{
 		mutant.OmitChangedRows, mutant.ForgetRestore, mutant.LossyMirrorAdvice, mutant.NewestChain, mutant.NoReplayAfterReset, mutant.NoReplayAtLeastOnce,
 		mutant.ResetDropsDefinitions, mutant.UnknownTableEndsSnapshot, mutant.ResetDropsConditions, mutant.RenameEndsSnapshot, mutant.SwapEndsBackfill,
 		mutant.RepairIgnoresChanges, mutant.RepairReadsOnce,
+		mutant.CommitBeforeMark, mutant.RepairOmitsTombstone, mutant.RepairRefusesDeletes, mutant.ErrorAcknowledges, mutant.EarlyPruning,
 	} {
 		t.Run(string(bug), func(t *testing.T) {
 			overlay := must(mutant.Overlay(must(filepath.Abs("../../../..")), t.TempDir(), bug))
@@ -28,8 +37,8 @@ func TestMutants(t *testing.T) {
 				t.Fatalf("the simulation did not find the bug:\n%s", out)
 			}
 			t.Log(strings.Join(found[1:], "\n"))
-			if !regexp.MustCompile(`^(\w+ row|gap|wrong value|unfinished snapshot|repair \w+ an? \w+ row):`).MatchString(found[2]) {
-				t.Error("the violation is not a loss")
+			if want := cmp.Or(properties[bug], loss); !regexp.MustCompile("^(" + want + "):").MatchString(found[2]) {
+				t.Errorf("the violation does not match %s", want)
 			}
 			if r := simulate(t, must(parseScenario(string(must(os.ReadFile(found[3])))))); len(r.violations) > 0 {
 				t.Errorf("the scenario also fails without the bug. %s", describe(r))

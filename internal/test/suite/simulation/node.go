@@ -59,7 +59,7 @@ func startNode(ctx context.Context, c *cluster, name string) *node {
 		// A restart keeps the work directory. It gets a copy, because the crashed node's goroutines still run.
 		_ = os.CopyFS(n.verifier.WorkDir, os.DirFS(previous.verifier.WorkDir)) // any subset of the files may survive
 	}
-	n.manager = connector.NewManager(dial.With(ctx, n.dialDatabase), n.buildConnector)
+	n.manager = connector.NewManager(dial.With(ctx, n.dialDatabase), func(j connector.Job) (*connector.Connector, error) { return n.buildConnector(ctx, j) })
 	return n
 }
 
@@ -71,7 +71,7 @@ func (n *node) dialDatabase(ctx context.Context, network, address string) (net.C
 	return watchedConn{conn, n.cluster.observer.repairs.reads}, nil
 }
 
-func (n *node) buildConnector(j connector.Job) (*connector.Connector, error) {
+func (n *node) buildConnector(ctx context.Context, j connector.Job) (*connector.Connector, error) {
 	var s settings
 	check(json.Unmarshal(j.Config, &s))
 	cfg, err := n.cluster.parse(s)
@@ -80,7 +80,10 @@ func (n *node) buildConnector(j connector.Job) (*connector.Connector, error) {
 	}
 	n.cluster.observer.onStart(s)
 	return connector.New(cfg, connector.Deps{
-		Store: &store{raft: n.raft, node: n.name, generation: offsets.Generation(j.Generation), crashed: &n.crashed, onSession: n.cluster.observer.onSession},
+		Store: &store{
+			raft: n.raft, node: n.name, generation: offsets.Generation(j.Generation), crashed: &n.crashed, onSession: n.cluster.observer.onSession,
+			commits: &commitMonitor{ctx: ctx, observer: n.cluster.observer, raft: n.raft, settings: s},
+		},
 		OpenSink: func(ctx context.Context, cfg config.Config, h target.Hooks) (connector.Sink, error) {
 			return kafkaTarget(cfg, n.host, n.log).Open(ctx, h)
 		},

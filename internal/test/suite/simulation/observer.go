@@ -6,19 +6,17 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"cdcd/event"
 )
 
-// observer fills the ledger from cdcd's log and stored states. It is safe for concurrent use.
+// observer records cdcd's starts, and the admissions and promises in its log and stored states.
+// It is safe for concurrent use.
 type observer struct {
 	ledger  *ledger
 	trace   *trace
 	repairs *repairMonitor
-
-	position atomic.Pointer[event.Position] // the last one that a session has stored in raft
 
 	completed sync.Map // maps a signal to the time at which its receipt was first stored as complete
 
@@ -81,26 +79,6 @@ func (o *observer) onLog(source string, e entry) {
 		o.ledger.forgetUndo()
 		o.trace.expire("effect", "hidden-undo")
 	}
-	if e.message == "reset to now" || strings.Contains(e.text, newSnapshotWarning) {
-		o.trace.count("effect", "started-over")
-		o.ledger.touch("started-over", "")
-		o.ledger.grant(excuse{source: "new initial snapshot", defects: unfinished, signal: automatic})
-	}
-	if e.message == "starting the initial snapshot" && o.trace.occurred("snapshot", "resumed") {
-		o.excuseUsedTopics(s)
-		if o.trace.occurred("action", "alter-key") {
-			o.excuseReplay("")
-		}
-	}
-	if e.message == "starting the initial snapshot" && s["snapshot"] == "initial_only" { // it publishes the rows that changed while its view opened
-		o.ledger.grant(excuse{source: "option snapshot=initial_only", defects: repeat})
-	}
-	if e.message == "backfilling a renamed table" && o.trace.occurred("snapshot", "resumed") {
-		o.excuseReplay(contractTopic)
-	}
-	if e.message == "searching the binlog for DDL after the start position" { // the tables of that DDL are unknown
-		o.ledger.touch("reloaded", "")
-	}
 	if e.message == markedMessage {
 		for _, key := range parseMarks(e) {
 			o.onMark(s, key, e.field("cause"))
@@ -108,7 +86,7 @@ func (o *observer) onLog(source string, e entry) {
 	}
 	for _, r := range reports() {
 		if strings.Contains(e.text, r.phrase) {
-			o.grantReport(r, e)
+			o.admitReport(r, e)
 		}
 	}
 }
@@ -122,22 +100,22 @@ func (o *observer) hasStartedOver(e entry) bool {
 	return stored || e.message == "reset to now"
 }
 
-func (o *observer) grantReport(r report, e entry) {
+func (o *observer) admitReport(r report, e entry) {
 	o.trace.count("report", r.phrase)
-	granted := excuse{source: "report " + r.phrase, defects: r.defects, through: r.through, conditional: r.phrase == conditionsWarning || r.phrase == restartWarning}
+	admitted := damage{source: r.phrase, defects: r.defects, through: r.through, conditional: r.phrase == conditionsWarning || r.phrase == restartWarning}
 	if r.field == "" {
-		granted.signal = cmp.Or(e.field("signal"), e.field("id"))
-		o.ledger.grant(granted)
+		admitted.signal = cmp.Or(e.field("signal"), e.field("id"))
+		o.ledger.admit(admitted)
 		return
 	}
-	for _, granted.table = range allTables() {
-		if strings.Contains(e.field(r.field), granted.table) {
-			o.ledger.grant(granted)
+	for _, admitted.table = range allTables() {
+		if strings.Contains(e.field(r.field), admitted.table) {
+			o.ledger.admit(admitted)
 		}
 	}
 }
 
-// onStart excuses the defects that a starting connector's configuration asks for.
+// onStart declares the damage that a starting connector's configuration asks for.
 func (o *observer) onStart(s settings) {
 	o.mu.Lock()
 	previous, outputs := lastOf(o.starts), s.outputs()
@@ -146,44 +124,33 @@ func (o *observer) onStart(s settings) {
 	for name, chosen := range s {
 		o.trace.count("option", name+"="+chosen)
 	}
-	o.excuseDelivery(previous.settings)
+	o.ledger.declareDelivery(previous.settings)
 	if previous.settings.isOn("captured-ddl") && !maps.Equal(s, previous.settings) {
 		o.trace.count("effect", "tracking-edited") // the schema history may lack a captured database
-		o.ledger.touch("tracking-edited", "")
+		o.ledger.touch("reloaded", "")
 	}
 	if previous.settings != nil && ((s["drops"] == "unchanged") != (previous.settings["drops"] == "unchanged")) { // that option excludes a column
 		o.ledger.touch("hiding-edited", "")
 	}
 	if previous.settings != nil && s["all-names"] != previous.settings["all-names"] { // it also hides a name that cdcd never linked
 		o.ledger.touch("hiding-edited", secretTable)
+		o.ledger.declareRisks("edit", outdatesRecords, secretTable)
+	}
+	if s["snapshot"] == "recovery" {
+		o.ledger.touch("reloaded", "")
 	}
 	if s["snapshot"] == "always" {
-		o.ledger.touch("started-over", "")
-		o.ledger.grant(excuse{source: "option snapshot=always", defects: repeat, through: untilNextStart})
+		o.ledger.declareNewSnapshot("snapshot=always", untilNextStart)
+	}
+	if s["snapshot"] == "initial_only" { // it publishes the rows that changed while its view opened
+		o.ledger.declare(damage{source: "snapshot=initial_only", defects: repeats, evidence: byNothing, through: untilNextStart})
 	}
 	for topic := range outputs {
-		if previous.outputs[topic] == "" && o.wasOutput(topic, time.Time{}, previous.time) {
-			if o.trace.occurred("effect", unrecordedEdit) {
-				o.ledger.grant(excuse{source: "edit below level 3", accepted: true, defects: lacksDeletes | unfinished, topic: topic})
-			}
-			if o.trace.occurred("snapshot", "resumed") {
-				o.excuseReplay(topic)
-			}
+		if o.trace.occurred("effect", unrecordedEdit) && previous.outputs[topic] == "" && o.wasOutput(topic, time.Time{}, previous.time) {
+			o.ledger.declare(damage{source: "edit below level 3", defects: lacksDeletes | unfinished, evidence: byNothing, topic: topic})
 		}
 	}
 	o.trace.expire("effect", unrecordedEdit)
-}
-
-// excuseReplay excuses the changes that the stream repeats if a resumed initial snapshot restarts a table.
-func (o *observer) excuseReplay(topic string) {
-	o.ledger.grant(excuse{source: "restarted snapshot", defects: repeat, topic: topic})
-}
-
-// excuseDelivery excuses the repeats of a connector that has run with some settings until now.
-func (o *observer) excuseDelivery(s settings) {
-	if s["delivery"] == "at-least-once" {
-		o.ledger.grant(excuse{source: "option delivery=at-least-once", defects: repeat, through: untilNextStart})
-	}
 }
 
 // onSession is called when a session of the connector begins. stored is the state in raft. The
@@ -193,22 +160,22 @@ func (o *observer) onSession(stored event.State) func(event.State) {
 	defer o.mu.Unlock()
 	s, outputs := lastOf(o.starts).settings, lastOf(o.starts).outputs
 	began, now := time.Now(), o.ledger.journal.stamp()
+	o.ledger.progress.store(stored)
 	o.ledger.renewRestartWarnings(began)
 	if hasInitialSnapshot(stored) || stored.Position.IsZero() && len(o.starts) > 1 {
 		o.trace.count("snapshot", "resumed")
 	}
 	if stored.Position.IsZero() && s["snapshot"] == "no_data" {
-		o.ledger.grant(excuse{source: "option snapshot=no_data", accepted: true, defects: missing | unfinished, through: untilNextStart})
+		o.ledger.declare(damage{source: "contract backfill", defects: lacksRows, topic: contractTopic, through: untilCaughtUp})
+		o.ledger.declare(damage{source: "contract backfill", defects: reread, evidence: byNothing, topic: contractTopic, through: untilCaughtUp})
+		o.ledger.declare(damage{source: "snapshot=no_data", evidence: byNothing, defects: missing | unfinished, through: untilNextStart})
 	}
 	return func(state event.State) {
-		o.position.Store(&state.Position)
+		o.ledger.endDamage(began, state)
 		o.acceptSignals(state.Signals)
 		o.recordCompletions(state.Signals)
 		pending := state.Signals.Backfilling()
-		if !hasInitialSnapshot(state) {
-			o.ledger.endCommands(began)
-			o.ledger.forgetTouches("used-topic")
-		} else {
+		if hasInitialSnapshot(state) {
 			for _, t := range state.Snapshot.Tables {
 				pending = append(pending, event.Backfill{Table: t.ID})
 			}

@@ -74,10 +74,10 @@ func (o *operator) apply(next settings) {
 		o.print(addedTablesWarning, zap.Strings("tables", tables))
 	}
 	if raft := o.cluster.raft; raft.level() < offsets.Level3 && raft.stored().State.Position.IsZero() {
-		o.ledger.grant(excuse{source: "edit below level 3", defects: lacksRows, through: untilNextStart})
+		o.ledger.declare(damage{source: "edit below level 3", evidence: byMark, defects: lacksRows, through: untilNextStart})
 	}
 	o.noteReplaced(next)
-	o.touchEdited(o.cluster.settings, next)
+	declareEdit(o.cluster.observer, o.cluster.settings, next)
 	o.previous, o.cluster.settings = o.cluster.settings, next
 	o.cluster.reconcile(o.ctx)
 }
@@ -107,27 +107,6 @@ func (o *operator) noteReplaced(next settings) {
 
 func changesOutputs(before, after settings) bool {
 	return before["tables"] != after["tables"] || before["prefix"] != after["prefix"]
-}
-
-// touchEdited records the effects of an edit that may justify a mark.
-func (o *operator) touchEdited(before, after settings) {
-	previous := before.outputs()
-	for topic, table := range after.outputs() {
-		if previous[topic] != "" {
-			continue
-		}
-		o.ledger.touch("added", table)
-		if o.cluster.observer.wasOutput(topic, time.Time{}, time.Now()) {
-			o.ledger.touch("returned", table)
-		}
-		if before.isOn("archive") || o.ledger.trace.occurred("option", "archive=on") {
-			o.ledger.touch("archive-lacks", table)
-		}
-	}
-	lostWatermarks := !after.hasGTIDs() && before.hasSignalTable() && !after.hasSignalTable()
-	if lostWatermarks || before["drops"] != after["drops"] || before["sources"] != after["sources"] || before["snapshot"] != after["snapshot"] {
-		o.ledger.touch("snapshot-edited", "")
-	}
 }
 
 // findAddedTables returns the tables whose existing rows an edit leaves unpublished.
@@ -184,6 +163,9 @@ func (o *operator) editState(command string, makePlan func(reset.Planner) (edit,
 	}
 	defer c.setTarget(o.ctx, c.target)
 	c.stop(o.ctx)
+	for _, name := range []string{"snapshot", "delivery"} { // the command also uses settings that have never run
+		o.ledger.trace.count("option", name+"="+c.settings[name])
+	}
 	planner := o.loadStored()
 	e, err := makePlan(planner)
 	if err == nil {
@@ -193,7 +175,10 @@ func (o *operator) editState(command string, makePlan func(reset.Planner) (edit,
 	}
 	if c.raft.stored().Writer <= planner.Offsets.Raft.Session {
 		o.print(command+" failed", zap.Error(err))
-		o.remedyRefusal(err)
+		checkRefusal(o.ledger, command, e.skipped, err)
+		if message := fmt.Sprint(err); strings.Contains(message, exposedError) {
+			o.remedyExposure(message)
+		}
 		return false
 	}
 	o.print(command, zap.String("summary", e.plan.Summary))
@@ -202,6 +187,12 @@ func (o *operator) editState(command string, makePlan func(reset.Planner) (edit,
 		if planner.Level < offsets.Level4 {
 			o.ledger.trace.count("effect", resetBeforeFinalize)
 		}
+	}
+	switch command {
+	case "reset to kafka":
+		o.ledger.trace.count("effect", command)
+	case "reset to now":
+		o.ledger.declareNewSnapshot(command, untilNextStart)
 	}
 	for _, m := range e.marks.Put {
 		o.print("marked " + m.Output.String() + " " + string(m.Reason))
@@ -214,7 +205,7 @@ func (o *operator) editState(command string, makePlan func(reset.Planner) (edit,
 	if planner.Offsets.Raft.Tables == 0 && planner.Offsets.Kafka.Last == nil { // an earlier choice of the first position
 		before.Position = event.Position{}
 	}
-	o.excuseMove(before.Position, e.skipped)
+	o.declareMove(before.Position, e.skipped)
 	return true
 }
 
@@ -243,7 +234,7 @@ func (o *operator) loadStored() reset.Planner {
 // reset runs cdcd offsets reset with a target other than a time or position, and reports whether it succeeded.
 func (o *operator) reset(to connector.Target) bool { return o.resetAfter(to, 0) }
 
-// resetAfter is like reset for any target. It excuses the consequences that the command prints.
+// resetAfter is like reset for any target. It declares the consequences that the command prints.
 // skipped is the last operation before the target.
 func (o *operator) resetAfter(to connector.Target, skipped stamp) bool {
 	return o.editState("reset to "+string(to), func(p reset.Planner) (edit, error) {
@@ -252,20 +243,24 @@ func (o *operator) resetAfter(to connector.Target, skipped stamp) bool {
 	})
 }
 
-// excuseMove excuses the effects of a move from a position to after an operation. That is 0 if the
+// declareMove declares the effects of a move from a position to after an operation. That is 0 if the
 // operator did not choose the new position.
-func (o *operator) excuseMove(from event.Position, skipped stamp) {
-	o.ledger.grant(excuse{source: "command rewind", defects: repeat, through: untilNextStart})
+func (o *operator) declareMove(from event.Position, skipped stamp) {
+	o.ledger.declareRewind(skipped)
+	o.ledger.declareRisks("reset", endsSnapshots|strandsPosition, "")
+	if skipped != 0 && (from.IsZero() || skipped <= o.ledger.progress.lastBeforeStream() || o.ledger.trace.hasCause(historyGaps())) {
+		o.ledger.touch("reloaded", "") // the connector takes the server's definitions, so the tables of later DDL are unknown
+	}
 	switch {
 	case skipped == 0:
 		if o.cluster.observer.trace.beganBelowLevel4() {
 			o.ledger.hideUndo()
 		}
 	case from.IsZero():
-		o.ledger.grant(excuse{source: "command start at a position", accepted: true, defects: anyDefect})
+		o.ledger.declare(damage{source: "start at a position", evidence: byNothing, defects: anyDefect})
 	default:
 		unread := o.ledger.journal.find(func(op operation) bool { return !o.db.hasPassed(from, op.position) })
-		o.ledger.excuseSkip(max(unread.stamp, setupStamp+1), skipped)
+		o.ledger.declareSkip(max(unread.stamp, setupStamp+1), skipped)
 		o.ledger.hideUndo()
 	}
 }

@@ -29,7 +29,7 @@ func toggle(name string, percent int, props property.Map, favors ...string) opti
 }
 
 func options() []option {
-	return slices.Concat(environmentOptions(), snapshotOptions(), outputOptions(), hideOptions(), repairOptions())
+	return slices.Concat(environmentOptions(), snapshotOptions(), outputOptions(), hideOptions(), repairOptions(), knownOptions())
 }
 
 func environmentOptions() []option {
@@ -55,8 +55,7 @@ func environmentOptions() []option {
 		{"protocol", false, []value{{name: "default", weight: 1}, {name: "classic", props: property.Map{"cdcd.transaction.protocol": "classic"}}}},
 		{"batches", false, []value{{name: "default", weight: 1}, {name: "small", props: property.Map{"producer.override.batch.size": "1024"}}}},
 		{"level", false, []value{{name: "5", weight: 7}, {name: "4", weight: 2}, {name: "3", weight: 1}, {name: "2", weight: 1}, {name: "1", weight: 1}}},
-		// The run ends with cdcd verify --repair.
-		{"repair", false, []value{{name: "off", weight: 2}, {name: "on", weight: 1}}},
+		{"foreign-key", false, []value{{name: "off", weight: 5}, {name: "on", weight: 1, favors: []string{"cascade-delete", "cascade-update"}}}},
 		{"delivery", true, []value{
 			{name: "exactly-once", weight: 7},
 			{name: "at-least-once", weight: 3, props: property.Map{"exactly.once.support": "disabled"}},

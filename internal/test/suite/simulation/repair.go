@@ -2,6 +2,8 @@ package simulation
 
 import (
 	"context"
+	"fmt"
+	"slices"
 
 	"go.uber.org/zap"
 
@@ -13,44 +15,39 @@ import (
 	"cdcd/schema"
 )
 
-// repairTopics runs the last step of each remedy, cdcd verify --repair, on the topics that differ or are
-// marked. Each must then equal its table and have no mark, unless the command reports that it does not.
+// repairTopics runs the printed remedy of the marks, and then repairs the damage that cdcd cannot know of.
 func repairTopics(w *world) {
-	s := w.cluster.settings
-	var tables []string
-	for topic, table := range s.outputs() {
-		if (w.trace.result.topics[topic] == topicExcused || markedDefects(w, topic) != 0) && w.app.exists(table) {
-			tables = append(tables, table)
-		}
-	}
-	if !s.isOn("repair") || tables == nil {
-		return
-	}
 	w.repairs.manual.Store(true)
-	for _, result := range runVerify(w.operator, tables).Results {
-		w.trace.printf("verify: %+v", *result)
-		if result.Skipped != "" || result.Counts.Total() > 0 {
-			w.trace.count("repair", "incomplete")
-			continue
-		}
-		w.trace.count("repair", "complete")
-		if markedDefects(w, result.Topic) != 0 {
-			w.trace.violate("mark after a repair", "topic %s: %+v", result.Topic, w.cluster.raft.marks())
-		}
-		for id, c := range rowChecks(w, result.Topic, result.Table) {
-			if c.compareLast() != nil {
-				w.trace.violate("wrong after a repair", "topic %s, key %d: %s", result.Topic, id-firstID, c)
-			}
+	if w.cluster.owner().manager.Marks(connectorName).Len() > 0 {
+		runVerify(w.operator, true)
+	}
+	report := runVerify(w.operator, false)
+	for topic, table := range w.cluster.settings.outputs() {
+		f := forecastRepair(w, topic, table)
+		i := slices.IndexFunc(report.Results, func(r *verify.Result) bool { return r.Table == table && matches(r.Topic, topic) })
+		switch {
+		case !w.app.exists(table):
+		case i < 0:
+			w.trace.violate("omitted from a repair", "topic %s", topic)
+		case f.refusal == "":
+			w.trace.count("repair", "complete")
+			f.checkRows(w, topic, table, describeResult(report.Results[i]))
+			checkUnmarked(w, topic, report.Marks)
+		case report.Results[i].Repaired > 0:
+			w.trace.violate("repair without its refusal", "topic %s, %s: %+v", topic, f.refusal, describeResult(report.Results[i]))
+		default:
+			w.trace.count("repair", "refused: "+f.refusal)
 		}
 	}
 }
 
-func runVerify(o *operator, tables []string) *verify.Report {
+// runVerify runs cdcd verify --repair.
+func runVerify(o *operator, marked bool) *verify.Report {
 	cfg := must(o.cluster.parse(o.cluster.settings))
 	topics := must(topic.Open(o.ctx, topic.Config{Kafka: kafkaTarget(cfg, o.host, zap.NewNop()).Config, Timeout: commandTimeout}))
 	defer topics.Close()
 	report, err := verify.Run(o.ctx, verify.Options{
-		Config: &cfg, Daemon: verifiedConnector{o.cluster}, Topics: topics, Tables: tables, WorkDir: o.cluster.worker.DataDir, MaxFindings: 1,
+		Config: &cfg, Daemon: verifiedConnector{o.cluster}, Topics: topics, Marked: marked, WorkDir: o.cluster.worker.DataDir, MaxFindings: 1,
 		Confirm: func(context.Context, *verify.Report) (bool, error) { return true, nil },
 	})
 	return must(report, err)
@@ -84,4 +81,8 @@ func (c verifiedConnector) ClearMarks(ctx context.Context, r status.ClearRequest
 
 func (c verifiedConnector) Repair(ctx context.Context, r repair.Request) (repair.Response, error) {
 	return c.owner().manager.Repair(ctx, connectorName, r)
+}
+
+func describeResult(r *verify.Result) string {
+	return fmt.Sprintf("%q, %d repaired, %+v", r.Skipped+r.RepairRefused, r.Repaired, r.Findings)
 }

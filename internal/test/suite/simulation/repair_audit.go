@@ -2,7 +2,6 @@ package simulation
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"cdcd/internal/health/status"
@@ -19,18 +18,23 @@ const (
 
 // auditRepairs lets the automatic repairs finish, and checks all repairs of the daemon.
 func auditRepairs(w *world) {
-	if settled := time.Now(); w.cluster.settings.isOn("auto-repair") && finishRepairs(w, settled) {
+	if !mayRepair(w) {
+		return
+	}
+	if settled := time.Now(); finishRepairs(w, settled) && w.cluster.settings.isOn("auto-repair") {
 		for _, v := range listVerifications(w).Outputs {
 			auditRepaired(w, v, settled)
 		}
 		auditRest(w)
 	}
-	if !w.trace.occurred("action", "verify") && !w.trace.occurred("option", "auto-repair=on") {
-		return
-	}
 	for topic, table := range allOutputs() {
 		auditDeletes(w, topic, table)
 	}
+}
+
+// mayRepair reports whether the daemon has had a reason to repair.
+func mayRepair(w *world) bool {
+	return w.trace.hasCause([]string{"verification-requested", "auto-repair=on"})
 }
 
 // finishRepairs approves each repair that waits, until none is due. With a schedule, it also waits for a
@@ -41,9 +45,6 @@ func finishRepairs(w *world, since time.Time) bool {
 		approveRepairs(w)
 		list := listVerifications(w)
 		isDue := func(v status.Verification) bool {
-			if hasUndoneDefinition(w, v) {
-				return false
-			}
 			return v.Queued || v.Wait != nil || list.IntervalSeconds > 0 && v.Time.Before(since.Add(verifyInterval/2))
 		}
 		if list.Outputs != nil && !slices.ContainsFunc(list.Outputs, isDue) && (list.Running == nil || list.IntervalSeconds > 0) {
@@ -54,56 +55,22 @@ func finishRepairs(w *world, since time.Time) bool {
 	return false
 }
 
-// hasUndoneDefinition reports whether the verifications of a table fail because a hidden restore has undone its DDL.
-func hasUndoneDefinition(w *world, v status.Verification) bool {
-	return w.trace.occurred("effect", "hidden-undo") && strings.Contains(v.Error, "differs from the connector's")
-}
-
 // auditRepaired requires that an output has no mark and, if it was verified since the last change, equals
-// its table. A reason in the status excuses both.
+// its table, as far as the forecast goes.
 func auditRepaired(w *world, v status.Verification, settled time.Time) {
 	s, table := w.cluster.settings, v.Output.Table.String()
 	topic := topicOf(s, v.Output)
-	if v.Reason != "" || hasUndoneDefinition(w, v) {
-		w.trace.count("repair", "refused with a reason")
+	f := forecastRepair(w, topic, table)
+	if f.refusal != "" {
 		return
 	}
-	for _, m := range w.cluster.raft.marks() {
-		if m.Output == v.Output && m.Unverifiable == "" {
-			w.trace.violate("mark after a repair", "%+v, with the status %+v", m, v)
-		}
-	}
-	if v.Time.Before(settled) || !slices.Contains(allTables(), table) {
-		return
+	// Only the operator may publish omitted rows, so their mark stays.
+	if !f.omitsRows || v.Absent == 0 {
+		checkUnmarked(w, topic, v)
 	}
 	// A write outside the binlog may have followed the scan of a run that ended later.
-	if !s.isOn("schedule") && w.ledger.wasTouched(table, []string{"hidden-write"}) {
-		return
-	}
-	var permitted defect
-	if s.keepsKeys(table) {
-		permitted |= extra
-	}
-	// A row that may never have been published is not a difference.
-	isRenamed := w.ledger.wasTouched(table, []string{"rename", "replace", "swap"})
-	if topic != contractTopic && (s["snapshot"] == "no_data" || s.isOn("override") && table == "shop.items" || isRenamed) {
-		permitted |= missing
-	}
-	if s["drops"] == "letters" && topic != contractTopic { // the filter may have dropped the last change of any key
-		permitted |= missing | extra
-	}
-	var omitted int64 // the number of rows that the status reports as omitted by an earlier snapshot mode
-	if topic != contractTopic && w.trace.occurred("option", "snapshot=no_data", "snapshot=recovery") {
-		omitted = v.Absent
-	}
-	for id, c := range rowChecks(w, topic, table) {
-		switch f := c.compareLast(); {
-		case len(f) == 0 || f[0].defect&^(permitted|c.unverifiable()) == 0:
-		case f[0].defect == missing && omitted > 0:
-			omitted--
-		default:
-			w.trace.violate("wrong after a repair", "topic %s, key %d, with the status %+v: %s", topic, id-firstID, v, c)
-		}
+	if !v.Time.Before(settled) && (s.isOn("schedule") || !w.ledger.wasTouched(table, []string{"hidden-write"})) {
+		f.checkRows(w, topic, table, v)
 	}
 }
 
@@ -140,7 +107,7 @@ func auditDeletes(w *world, topic, table string) {
 		w.trace.violate("delete in an excluded table", "repairs deleted %d keys of topic %s", total, topic)
 	}
 	limit, isLimited := map[string]int64{"default": 10, "0": 0}[w.cluster.settings["max-deletes"]]
-	limit *= int64(1 + w.trace.times("action", "lose-data-dir", "restore-data-dir")) // raft holds the count
+	limit *= int64(1 + w.trace.times("action", "lose-data-dir", "restore-data-dir", "downtime")) // raft holds the count for a day
 	if approved := w.repairs.approvedDeletes(topic); isLimited && total > limit+approved {
 		w.trace.violate("too many deletes", "repairs deleted %d keys of topic %s, with a limit of %d and %d approved", total, topic, limit, approved)
 	}
@@ -150,6 +117,9 @@ func auditDeletes(w *world, topic, table string) {
 func auditWrites(w *world) {
 	for _, write := range w.repairs.listWrites() {
 		auditOrder(w, write)
+		if d := write.record.compareTombstones(); d != 0 {
+			w.trace.violate(d.String(), "a repair wrote %s to topic %s", write.record, write.topic)
+		}
 	}
 }
 
@@ -170,5 +140,5 @@ func auditOrder(w *world, write repairWrite) {
 
 // mayDiffer reports whether anything can explain a difference that a verification has found.
 func (o *observer) mayDiffer(s settings, output mark.Output) bool {
-	return o.ledger.excusesChanges(output.Table.String(), topicOf(s, output)) || o.trace.occurred("option", "drops=updates")
+	return o.ledger.mayLackChanges(output.Table.String(), topicOf(s, output)) || o.trace.occurred("option", "drops=updates")
 }

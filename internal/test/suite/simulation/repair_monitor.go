@@ -93,7 +93,7 @@ func (m *repairMonitor) onRepair(ctx context.Context, e entry, r *raft, s settin
 			written += n
 		}
 	}
-	if written == 0 {
+	if written == 0 || allOutputs()[topic] == "" {
 		return
 	}
 	writes := listRepairWrites(topic, m.broker.Load().tryRead(ctx, topic), m.journal.stamp())

@@ -5,7 +5,7 @@ type report struct {
 	phrase  string
 	defects defect
 	field   string // the log field that names the tables; "" if the message is about all, or those of a signal
-	through stamp  // see excuse.through
+	through stamp  // see damage.through
 }
 
 const (
@@ -14,8 +14,8 @@ const (
 	newSnapshotWarning = "takes a new snapshot instead, which publishes no deletes"
 )
 
-// reports lists the only messages that excuse a defect. Each excuses no more than it states. After
-// finalize, a difference between a topic and its table also needs a mark.
+// reports lists the messages that admit declared damage. After finalize, a difference between a topic and its
+// table also needs a mark.
 func reports() []report {
 	return []report{
 		{addedTablesWarning, lacksRows, "tables", untilNextStart},

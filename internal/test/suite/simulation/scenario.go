@@ -36,6 +36,11 @@ func (s scenario) String() string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
+// mentions reports whether the options or the steps contain one of some strings.
+func (s scenario) mentions(parts ...string) bool {
+	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(s.String(), part) })
+}
+
 // parseScenario is the inverse of [scenario.String]. It ignores lines that start with #.
 func parseScenario(text string) (scenario, error) {
 	s := scenario{settings: defaultSettings()}

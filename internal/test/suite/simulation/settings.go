@@ -75,7 +75,7 @@ func (s settings) properties() property.Map {
 	}
 	if s.hides() {
 		rule := map[string]string{"exclude": "column.exclude.list", "mask": "column.mask.with.8.chars"}[s["hide"]]
-		pattern := map[string]string{"off": secretTable + ".secret0", "on": `.*\.` + secretColumn.String()}[s["all-names"]]
+		pattern := map[string]string{"off": secretTable + ".secret0", "on": s[exemptions] + `.*\.` + secretColumn.String()}[s["all-names"]]
 		props[rule] = strings.TrimPrefix(props[rule]+","+pattern, ",")
 	}
 	if alias := props["transforms"]; alias != "" && s.isOn("all-names") {
@@ -91,6 +91,9 @@ func (s settings) hasReplica() bool        { return s["topology"] != "primary" }
 func (s settings) hasSignalTable() bool    { return s.isOn("signal-table") || s.isOn("watermarks") }
 func (s settings) level() offsets.Level    { return offsets.Level(must(strconv.Atoi(s["level"]))) }
 func (s settings) verifies() bool          { return s.isOn("auto-repair") || s.isOn("schedule") }
+
+// filters reports whether the connector has the transform Filter.
+func (s settings) filters() bool { return s["drops"] == "filtered" || s["drops"] == "letters" }
 
 // keepsKeys reports whether cdcd.repair.exclude.list names a table.
 func (s settings) keepsKeys(table string) bool { return s.isOn("keep-keys") && table == contractTable }

@@ -34,7 +34,9 @@ func settle(w *world) bool {
 		w.cluster.setTarget(w.ctx, offsets.Running)
 	}
 	for range maxRemedies {
+		avoidUndoneDefinition(w)
 		if awaitCatchUp(w) {
+			w.ledger.forgetUndo()
 			return true
 		}
 		if !applyRemedy(w) {
@@ -78,11 +80,11 @@ func awaitCatchUp(w *world) bool {
 
 // isIdle reports whether the connector streams, and has no snapshot to take.
 func isIdle(status connector.Status) bool {
-	state := status.State
-	if status.Phase != connector.Running || hasInitialSnapshot(state) {
-		return false
-	}
-	return state.Signals == nil || len(state.Signals.Tables)+len(state.Signals.Blocking)+len(state.Signals.Backfill) == 0
+	return status.Phase == connector.Running && !hasInitialSnapshot(status.State) && !hasQueuedSnapshot(status.State)
+}
+
+func hasQueuedSnapshot(s event.State) bool {
+	return s.Signals != nil && len(s.Signals.Tables)+len(s.Signals.Blocking)+len(s.Signals.Backfill) > 0
 }
 
 func hasInitialSnapshot(s event.State) bool { return !s.Snapshot.IsComplete() }

@@ -14,6 +14,7 @@ import (
 
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/mysqlsim"
+	"cdcd/internal/test/oracle/known"
 	"cdcd/textfile"
 )
 
@@ -22,7 +23,7 @@ const defaultRuns = 120 // about 10 seconds on one core
 // TestSimulation runs the scenarios of consecutive seeds. See docs/internals/simulation.md.
 func TestSimulation(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(800))
-	seeds := chooseSeeds(t)
+	seeds, switches := chooseSeeds(t), known.Load(t, knownFaults()...)
 	maxFailures := int64(daemontest.Setting(t, "CDCD_FAILURES", 1))
 	var (
 		next, failures atomic.Int64
@@ -34,7 +35,7 @@ func TestSimulation(t *testing.T) {
 		wg.Go(func() {
 			for i := next.Add(1); failures.Load() < maxFailures && seeds.includes(i); i = next.Add(1) {
 				seed := seeds.first + seeds.stride*uint64(i-1)
-				s := generate(seed)
+				s := reachKnown(generate(seed), switches)
 				r := simulate(t, s)
 				if n := countStreamed(r.compared); s.settings.isStrict() && r.violations == nil && n < minChanges {
 					r.violations = append(r.violations, violation{"too little traffic", fmt.Sprint(n, " streamed changes")})

@@ -63,7 +63,7 @@ func explainStop(t *trace, message string) (stop, bool) {
 		if s.check != nil && !s.check(t, message) {
 			continue
 		}
-		if strings.Contains(message, s.phrase) && (t.occurred("action", s.causes...) || t.occurred("effect", s.causes...) || t.occurred("option", s.causes...)) {
+		if strings.Contains(message, s.phrase) && t.hasCause(s.causes) {
 			return s, true
 		}
 	}

@@ -28,6 +28,7 @@ type store struct {
 	crashed    *atomic.Bool
 	// onSession, if set, is called for each new session. Its result receives the states that raft stores.
 	onSession func(stored event.State) func(event.State)
+	commits   *commitMonitor // nil for a command
 
 	mu       sync.Mutex
 	session  offsets.SessionID
@@ -73,6 +74,7 @@ func (s *store) Session(ctx context.Context, p connector.Producer, above uint64)
 		s.session, s.pending, s.rejected = offsets.SessionID(id), nil, nil
 		if s.onSession != nil {
 			s.onStored = s.onSession(s.raft.stored().State)
+			s.commits.previous = event.Position{}
 		}
 		return nil
 	})
@@ -88,6 +90,9 @@ func (s *store) Load(ctx context.Context) (stored connector.Stored, err error) {
 }
 
 func (s *store) Mirror(state event.State) {
+	if !s.crashed.Load() {
+		s.commits.onCommit(state)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.pending == nil {
@@ -182,7 +187,7 @@ func (s *store) UpdateMarks(ctx context.Context, u mark.Update) error {
 type edit struct {
 	plan    connector.ResetPlan
 	marks   mark.Update
-	skipped stamp // see excuseMove
+	skipped stamp // see declareMove
 }
 
 // edit makes the writes of storePlan in package daemon.

@@ -14,10 +14,11 @@ const minChanges = 200
 // records by design, or involve the operator.
 func strictValues() map[string][]string {
 	return map[string][]string{
-		"delivery": {"exactly-once"},
-		"snapshot": {"initial", "when_needed"},
-		"drops":    {"truncates", "nothing", "unchanged", "filtered"},
-		"split":    {"off"},
+		"delivery":    {"exactly-once"},
+		"snapshot":    {"initial", "when_needed"},
+		"drops":       {"truncates", "nothing", "unchanged", "filtered"},
+		"foreign-key": {"off"},
+		"split":       {"off"},
 	}
 }
 

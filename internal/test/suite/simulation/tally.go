@@ -38,7 +38,7 @@ func newTally() tally {
 	}
 	for group, names := range map[string][]string{
 		"wait": waitReasons(), "overlap": overlapNames(), "run": {"equal", "repaired", "different", "skipped", "failed", "interrupted"},
-		"repair": {"keys published", "keys deleted", "keys retry", "approved", "refused with a reason"},
+		"repair": {"keys published", "keys deleted", "keys retry", "approved", "complete", "refused: no key", "refused: skipped updates", "refused: select override"},
 	} {
 		for _, name := range names {
 			t[group+" "+name] = 0

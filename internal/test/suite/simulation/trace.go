@@ -33,6 +33,8 @@ func (v violation) String() string { return v.property + ": " + v.detail }
 // trace collects the result of a run. It is safe for concurrent use.
 type trace struct {
 	began time.Time
+	// onCleanRow, if set, receives each audited row that has no defect.
+	onCleanRow func(a topicAudit, id int64, c rowCheck)
 
 	mu      sync.Mutex
 	result  result
@@ -97,6 +99,11 @@ func (t *trace) occurred(group string, names ...string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return slices.ContainsFunc(names, func(name string) bool { return t.result.counts[group+" "+name] > 0 && !t.expired[group+" "+name] })
+}
+
+// hasCause reports whether one of some actions, effects and options has occurred.
+func (t *trace) hasCause(names []string) bool {
+	return t.occurred("action", names...) || t.occurred("effect", names...) || t.occurred("option", names...)
 }
 
 // beganBelowLevel4 reports whether raft may lack the fingerprint of a position, or the offsets of a topic.

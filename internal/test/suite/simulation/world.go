@@ -19,11 +19,12 @@ const maxRunTime = 2 * time.Hour
 
 // world holds the parts of one run.
 type world struct {
-	ctx     context.Context //nolint:containedctx // it ends with the run
-	trace   *trace
-	journal *journal
-	ledger  *ledger
-	repairs *repairMonitor
+	ctx      context.Context //nolint:containedctx // it ends with the run
+	scenario scenario
+	trace    *trace
+	journal  *journal
+	ledger   *ledger
+	repairs  *repairMonitor
 
 	network  *network
 	db       *database
@@ -54,8 +55,8 @@ func run(t *testing.T, s scenario, start backend, onStart func(*trace)) (r resul
 		trace := newTrace()
 		onStart(trace)
 		trace.guard(func() {
-			ctx, cancel := context.WithTimeoutCause(t.Context(), maxRunTime, errors.New("the run hangs"))
-			w := openWorld(ctx, s.settings, start, trace, dir)
+			ctx, cancel := context.WithTimeoutCause(t.Context(), maxRunTime+sumDowntime(s.steps), errors.New("the run hangs"))
+			w := openWorld(ctx, s, start, trace, dir)
 			defer w.close()
 			defer cancel()
 			w.play(s.steps)
@@ -66,8 +67,7 @@ func run(t *testing.T, s scenario, start backend, onStart func(*trace)) (r resul
 			if settle(w) {
 				auditWrites(w) // first, because it names the cause of a wrong topic
 				audit(w)
-				auditRepairs(w)
-				repairTopics(w)
+				conclude(w)
 			}
 			auditWrites(w)
 		})
@@ -77,13 +77,15 @@ func run(t *testing.T, s scenario, start backend, onStart func(*trace)) (r resul
 	return r
 }
 
-func openWorld(ctx context.Context, s settings, start backend, t *trace, dir string) *world {
-	w := &world{ctx: ctx, trace: t, journal: &journal{tables: map[string]map[int64][]change{}}, network: newNetwork(s)}
+func openWorld(ctx context.Context, played scenario, start backend, t *trace, dir string) *world {
+	s := played.settings
+	w := &world{ctx: ctx, scenario: played, trace: t, journal: &journal{tables: map[string]map[int64][]change{}}, network: newNetwork(s)}
 	w.ledger = &ledger{journal: w.journal, trace: w.trace}
 	w.ledger.storesMarks.Store(s.level() >= offsets.Level4)
 	w.db = startDatabase(start, &w.network.Network, s, func(err error) { t.violate("unknown statement", "%v", err) })
+	w.ledger.progress = &progress{db: w.db, journal: w.journal}
 	w.app = startApplication(ctx, w.db, w.journal, t)
-	w.app.hasSecret = s.hides()
+	w.app.hasSecret, w.app.hasParents = s.hides(), s.isOn("foreign-key")
 	w.app.submit(w.app.setUp)
 	w.app.wait()
 	virtual.Sleep(time.Second) // a rewind can distinguish the setup from the first step
@@ -102,6 +104,7 @@ func (w *world) play(steps []step) {
 		virtual.Sleep(s.wait)
 		synctest.Wait()
 		if a, _ := findAction(s.action); a.appliesTo(w.cluster.settings) {
+			avoidPurgedRestore(w, a)
 			w.trace.printf("STEP %s", s)
 			w.trace.count("action", a.name)
 			w.ledger.touch(a.name, subjectOf(s))
@@ -109,6 +112,7 @@ func (w *world) play(steps []step) {
 				w.trace.count("run", "interrupted")
 			}
 			noteRename(w, s)
+			w.ledger.declareRisks(a.name, a.risks, subjectOf(s))
 			a.run(w, s.args)
 		} else {
 			w.trace.printf("SKIPPED %s: it does not apply to the options", s)

@@ -1,0 +1,75 @@
+package simulation
+
+import (
+	"context"
+	"slices"
+
+	"cdcd/event"
+	"cdcd/internal/mark"
+	"cdcd/offsets"
+)
+
+// commitMonitor checks at each commit of a session that a mark is durable before a position passes its cause.
+// It takes the causes from the scenario, so it also notices a mark that cdcd never meant to set.
+type commitMonitor struct {
+	ctx      context.Context //nolint:containedctx // it ends with the run
+	observer *observer
+	raft     *raft
+	settings settings
+
+	previous event.Position // of the session's last commit outside an initial snapshot
+}
+
+func (m *commitMonitor) onCommit(s event.State) {
+	if s.Position.IsZero() || hasInitialSnapshot(s) || m.raft.level() < offsets.Level4 {
+		m.previous = event.Position{}
+		return
+	}
+	l, previous := m.observer.ledger, m.previous
+	m.previous = s.Position
+	causes := l.listUnlogged()
+	if previous.IsZero() || causes == nil || l.firstUndone() != 0 { // positions repeat after a restore
+		return
+	}
+	from, through := l.progress.lastPassed(previous), l.progress.lastPassed(s.Position)
+	for _, d := range causes {
+		if from < d.operation && d.operation <= through {
+			m.checkCause(d)
+		}
+	}
+}
+
+func (m *commitMonitor) checkCause(d damage) {
+	trace := m.observer.trace
+	for topic, table := range m.settings.outputs() {
+		if table != d.table {
+			continue
+		}
+		trace.count("commit", "passed a cause")
+		if !m.isMarked(topic) && m.keepsOldRow(topic, d) {
+			trace.violate("position before its mark", "a commit has passed operation %d (%s), but raft has no mark of topic %s", d.operation, d.source, topic)
+		}
+	}
+}
+
+// isMarked also accepts the notes from which the next session derives the mark of a cascade.
+func (m *commitMonitor) isMarked(topic string) bool {
+	set := read(m.raft, func(s *offsets.State) mark.Set { return s.Marks(connectorName).Clone() })
+	isOfTopic := func(k mark.Mark) bool { return matches(topicOf(m.settings, k.Output), topic) }
+	return slices.ContainsFunc(set.List(), isOfTopic) || set.Note("cascade-backlog") != "" || set.Note("cascade-unchecked") != ""
+}
+
+// keepsOldRow reports whether the last record of some key has a state that the operation has ended.
+func (m *commitMonitor) keepsOldRow(topic string, d damage) bool {
+	records := decodeRecords(m.observer.repairs.broker.Load().tryRead(m.ctx, topic))
+	for id, history := range m.observer.ledger.journal.histories(d.table) {
+		i := slices.IndexFunc(history, func(c change) bool { return c.stamp == d.operation && !c.undone })
+		if i < 0 || (!history[i].row.exists() && m.settings.keepsKeys(d.table)) {
+			continue
+		}
+		if old := history[i-1].row; old.exists() && lastOf(records[id]).after == old && lastOf(history).row != old {
+			return true
+		}
+	}
+	return false
+}

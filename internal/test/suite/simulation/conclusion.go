@@ -1,0 +1,81 @@
+package simulation
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"cdcd/internal/mark"
+	"cdcd/offsets"
+)
+
+// conclude ends every run that has passed its audit: the repairs must remove the damage, and the connector
+// must then publish new changes exactly.
+func conclude(w *world) {
+	for _, prepare := range []func(*world) (acted bool){avoidFilteredDeletes, avoidUnknownDefinitions, deleteRekeyedTopics, avoidRenamedRows} {
+		if prepare(w) && !settle(w) {
+			return
+		}
+	}
+	auditRepairs(w)
+	if w.cluster.settings.level() < offsets.Level4 {
+		w.operator.finalize()
+	}
+	repairTopics(w)
+	auditWrites(w)
+	writeStrictly(w)
+}
+
+// deleteRekeyedTopics begins the rebuild of each topic that has records from before its table had a key.
+func deleteRekeyedTopics(w *world) (acted bool) {
+	for topic, table := range w.cluster.settings.outputs() {
+		isKeyless := func(r *kgo.Record) bool { return r.Key == nil }
+		if w.ledger.wasTouched(table, []string{"alter-key"}) && forecastRepair(w, topic, table).refusal == "" && slices.ContainsFunc(w.broker.read(w.ctx, topic), isKeyless) {
+			w.play([]step{{action: "pause"}, {time.Second, "lose-topic", arguments{table}}, {action: "resume"}, {wait: time.Minute, action: "wait"}})
+			acted = true
+		}
+	}
+	return acted
+}
+
+// writeStrictly changes each captured table. Each change must get one record, without a mark or a stop.
+func writeStrictly(w *world) {
+	w.trace.printf("STRICT WRITES")
+	outputs, marks, before := w.cluster.settings.outputs(), w.cluster.raft.marks(), map[string]map[int64]rowCheck{}
+	maps.DeleteFunc(outputs, func(_, table string) bool { return !w.app.exists(table) })
+	for topic, table := range outputs {
+		before[topic] = rowChecks(w, topic, table)
+	}
+	for _, table := range listCaptured(w) {
+		for _, write := range []func(*world, arguments){writeRows, reinsertRows} {
+			inApplication(write)(w, arguments{table, "1"})
+		}
+	}
+	w.app.wait()
+	if !awaitCatchUp(w) {
+		w.trace.violate("stop after a repair", "%s", formatStatus(w.cluster.status()))
+		return
+	}
+	for topic, table := range outputs {
+		for id, c := range rowChecks(w, topic, table) {
+			c.dropsUpdates = topic != contractTopic && w.cluster.settings["drops"] == "updates"
+			if !c.isExactSince(before[topic][id]) {
+				w.trace.violate("inexact after a repair", "topic %s, key %d: %s", topic, id-firstID, c)
+			}
+		}
+	}
+	for _, m := range w.cluster.raft.marks() {
+		// A scheduled verification may find the differences that the repair had to leave.
+		if m.Reason != mark.Verify && !slices.ContainsFunc(marks, func(old mark.Mark) bool { return old.Key == m.Key }) {
+			w.trace.violate("mark after strict writes", "%+v", m)
+		}
+	}
+}
+
+// listCaptured returns the existing tables that have an output.
+func listCaptured(w *world) []string {
+	tables := slices.Compact(slices.Sorted(maps.Values(w.cluster.settings.outputs())))
+	return slices.DeleteFunc(tables, func(table string) bool { return !w.app.exists(table) })
+}

@@ -1,0 +1,106 @@
+package simulation
+
+import (
+	"cdcd/connector"
+)
+
+// The known faults of cdcd. No check excuses them. Each is an option whose default makes a run avoid the fault,
+// and has a scenario in testdata/known that must fail.
+const (
+	// purgedRestore is a restore that gets no mark, because a binlog is deleted before the connector has stopped.
+	purgedRestore = "purged-restore"
+	// undoneDefinition is a server that contradicts the stored definitions after an undetectable restore. The
+	// connector follows it without a mark, and backfills and verifications fail without end.
+	undoneDefinition = "undone-definition"
+	// hangingState is a lost commit marker in the state topic, which blocks the next start or repeats changes.
+	hangingState = "hanging-state"
+	// missingFingerprint is a restore that gets no mark, because snapshot.mode=initial_only stored the position.
+	missingFingerprint = "missing-fingerprint"
+	// keylessRecords is a verification that clears a mark although it cannot compare the records without a key.
+	keylessRecords = "keyless-records"
+	// expiredMark is a table that returns to a topic with its old rows, after their mark has expired.
+	expiredMark = "expired-mark"
+	// filteredDeletes is a key that no repair deletes, because the connector has a Filter.
+	filteredDeletes = "filtered-deletes"
+	// renamedRows is a row that a repair omits, because its table was once renamed.
+	renamedRows = "renamed-rows"
+	// unknownDefinition is a mark whose printed remedy fails, because the table's definition is unknown.
+	unknownDefinition = "unknown-definition"
+	// cascadedKey is a key that a cascade has moved, and that a repair deletes without adding the new one.
+	cascadedKey = "cascaded-key"
+)
+
+func knownFaults() []string {
+	return []string{purgedRestore, undoneDefinition, hangingState, missingFingerprint, keylessRecords, expiredMark, filteredDeletes, renamedRows, unknownDefinition, cascadedKey}
+}
+
+func knownOptions() (list []option) {
+	for _, name := range knownFaults() {
+		list = append(list, option{name, false, []value{{name: "avoid", weight: 1}, {name: "reach"}}})
+	}
+	return list
+}
+
+// avoids is called at the risk of a known fault, and reports whether the run must avoid it.
+func avoids(w *world, fault string) bool {
+	if w.scenario.settings[fault] != "avoid" {
+		return false
+	}
+	w.trace.printf("AVOID %s", fault)
+	w.trace.count("avoided", fault)
+	return true
+}
+
+// avoidPurgedRestore lets the connector and the operator handle an undo before a step deletes a binlog.
+func avoidPurgedRestore(w *world, a action) {
+	if a.risks&deletesBinlog == 0 || !w.trace.occurred("action", "restore", "failover") {
+		return
+	}
+	w.app.wait()
+	if w.ledger.firstUndone() != 0 && avoids(w, purgedRestore) {
+		settle(w)
+	}
+}
+
+// avoidUndoneDefinition follows the procedure for a restored database, although cdcd has not asked for it.
+func avoidUndoneDefinition(w *world) {
+	hasDDL := w.trace.occurred("action", listNames(append(ddlActions(), hideActions()...))...)
+	if hasDDL && w.trace.occurred("effect", "hidden-undo") && avoids(w, undoneDefinition) {
+		w.operator.reset(connector.ToNow)
+	}
+}
+
+func avoidFilteredDeletes(w *world) (acted bool) {
+	if acted = w.cluster.settings.filters() && avoids(w, filteredDeletes); acted {
+		w.operator.edit("drops=truncates")
+	}
+	return acted
+}
+
+// avoidUnknownDefinitions writes to each such table. The connector then stops, and asks for its definition.
+func avoidUnknownDefinitions(w *world) (acted bool) {
+	for _, table := range listCaptured(w) {
+		if w.ledger.mayBeUnknown(table) && avoids(w, unknownDefinition) {
+			inApplication(writeRows)(w, arguments{table, "0"})
+			acted = true
+		}
+	}
+	return acted
+}
+
+func avoidRenamedRows(w *world) (acted bool) {
+	for _, table := range listCaptured(w) {
+		topic := w.cluster.settings.changeTopic(table)
+		if wasRenamed(w, table) && w.cluster.settings.outputs()[topic] != "" && listDifferences(w, topic, table)&missing != 0 && avoids(w, renamedRows) {
+			requestSnapshot(w, arguments{table, "blocking", "all"})
+			settle(w)
+			requestVerification(w, arguments{table, "repair"}) // an earlier run may have given up
+			acted = true
+		}
+	}
+	return acted
+}
+
+func wasRenamed(w *world, table string) bool {
+	return w.ledger.wasTouched(table, []string{"rename", "replace", "swap"})
+}

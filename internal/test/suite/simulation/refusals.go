@@ -1,0 +1,63 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// refusals returns a phrase of each error with which a command may refuse to change the connector's state, and
+// the actions, effects and options that justify it.
+func refusals() map[string][]string {
+	purged := []string{"purge", "expire", "restore", "failover", "reload-replica"}
+	unreachable := []string{"outage", "cut", "slow", "hold", "restore", "failover", "reload-replica"}
+	noState := []string{beforeStream, "reset to kafka", startedOver, "lose-data-dir", "restore-data-dir", "lose-state-topic", "switch-kafka", "delivery=at-least-once"}
+	return map[string][]string{
+		"the cluster is unavailable":                 {"lose-quorum", "kill-command"},
+		"connection refused":                         unreachable,
+		"cannot read the stored position from Kafka": append(listNames(brokerFaults()), "outage", "cut", "slow", "lose-marker"),
+		"connection was bad":                         unreachable,
+		"keeps no position in Kafka":                 {"delivery=at-least-once"},
+		"does not resume streaming":                  {"snapshot=always", "snapshot=initial_only", "snapshot=recovery"},
+		"raft has no position":                       noState,
+		"contains no position":                       noState,
+		"the initial snapshot is incomplete":         noState,
+		"is complete only from":                      append(purged, earlyTarget),
+		"there is no binlog file":                    purged,
+		"no longer contains its rows":                purged,
+		"the server has purged":                      purged,
+		"cannot prove the table definitions":         append(historyGaps(), earlyTarget),
+		"the binlog contains no transaction":         append(purged, earlyTarget),
+		"the server does not have":                   {"lag", "undo"},
+	}
+}
+
+// historyGaps lists the causes after which the schema history cannot prove the definitions of an earlier position.
+func historyGaps() []string {
+	return []string{startedOver, "undo", "purge", "expire", "hidden-alter", "captured-ddl=on", "snapshot=recovery"}
+}
+
+// These causes describe the circumstances of a command.
+const (
+	beforeStream = "command-before-stream" // the initial snapshot is incomplete
+	earlyTarget  = "target-before-stream"  // the target precedes the end of the first snapshot
+)
+
+// checkRefusal requires that the scenario explains why a command has failed.
+func checkRefusal(l *ledger, command string, target stamp, err error) {
+	if _, ok := explainStop(l.trace, fmt.Sprint(err)); ok {
+		return
+	}
+	circumstances := map[string]bool{
+		beforeStream: l.progress.firstUnread() == 0,
+		earlyTarget:  target <= l.progress.lastBeforeStream(),
+	}
+	for phrase, causes := range refusals() {
+		applies := l.trace.hasCause(causes) || slices.ContainsFunc(causes, func(c string) bool { return circumstances[c] })
+		if applies && strings.Contains(fmt.Sprint(err), phrase) {
+			l.trace.count("refusal", phrase)
+			return
+		}
+	}
+	l.trace.violate("refusal without a cause", "%s: %v", command, err)
+}
