@@ -19,11 +19,11 @@ import (
 // maxRepairRows limits the rows of one repair. A key has several rows if its columns are not unique.
 const maxRepairRows = 4 * repair.MaxKeys
 
-// errNotInnoDB rejects the engines that READ UNCOMMITTED does not cover; see [repairJob]. For
-// example, MyISAM hides a concurrent insert from both reads.
 // innoDBOption matches the engine in SHOW CREATE TABLE. Comments with options such as TABLESPACE may precede it.
 var innoDBOption = regexp.MustCompile(`\n\)( +/\*.*?\*/)* +ENGINE=InnoDB\b`)
 
+// errNotInnoDB rejects the engines that READ UNCOMMITTED does not cover; see [repairJob]. For
+// example, MyISAM hides a concurrent insert from both reads.
 var errNotInnoDB = errors.New("a repair requires an InnoDB table; use cdcd snapshot --blocking instead")
 
 // repairJob determines the state of some keys at a position of the stream:
