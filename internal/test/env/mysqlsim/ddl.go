@@ -41,10 +41,26 @@ func (s *Session) executeDDL(node any) {
 		panic(sqlerr.Unsupported("statement %T", node))
 	}
 	if apply != nil {
-		s.logGroup(&eventlog.Group{Kind: eventlog.DDL, Statements: []eventlog.Statement{logged}})
+		s.logGroup(&eventlog.Group{Kind: eventlog.DDL, Statements: []eventlog.Statement{logged}, Unchanged: s.isSkipped(node)})
 		s.server.lastCommit++
 		apply()
 	}
+}
+
+// isSkipped reports whether IF EXISTS or IF NOT EXISTS leaves a valid statement without an effect.
+func (s *Session) isSkipped(node any) bool {
+	exists := func(name catalog.Name) bool { return s.server.tables[s.qualify(name)] != nil }
+	switch n := node.(type) {
+	case syntax.CreateDatabase:
+		return slices.Contains(s.server.databaseNames(), n.Name)
+	case syntax.DropDatabase:
+		return !slices.Contains(s.server.databaseNames(), n.Name)
+	case *syntax.CreateTable:
+		return exists(n.Table)
+	case syntax.DropTables:
+		return !slices.ContainsFunc(n.Tables, exists)
+	}
+	return false
 }
 
 // lockNames locks table names exclusively, in sorted order, and returns them qualified.

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -195,7 +196,9 @@ func describeEvent(kind replication.EventType, body []byte) string {
 	case replication.FORMAT_DESCRIPTION_EVENT:
 		body = fmt.Appendf(nil, "created=%t %x", binary.LittleEndian.Uint32(body[52:]) != 0, body[56:])
 	case replication.QUERY_EVENT:
-		body = body[13+binary.LittleEndian.Uint16(body[11:]):]
+		end := 13 + binary.LittleEndian.Uint16(body[11:])
+		hasXID := regexp.MustCompile(`11( ..){8} 12`).MatchString(fmt.Sprintf("% x", body[13:end])) // the variables 17 and 18
+		body = fmt.Appendf(nil, "xid=%t %s", hasXID, body[end:])
 	case replication.GTID_EVENT, replication.ANONYMOUS_GTID_EVENT:
 		body = body[17:25]
 	case replication.PREVIOUS_GTIDS_EVENT:

@@ -39,7 +39,7 @@ type Group struct {
 	Kind       GroupKind
 	XID        syntax.XID
 	Statements []Statement
-	Unchanged  bool // no row was written, so InnoDB does not take part in the commit
+	Unchanged  bool // nothing was written, so InnoDB does not take part in the commit
 }
 
 // Statement is a logged statement. It is in statement format if Changes is nil.
@@ -166,7 +166,7 @@ func (e *encoder) addStatements(begin string) {
 }
 
 func (e *encoder) addQuery(s Statement) {
-	const flagsCode, sqlModeCode, charsetCode, catalogCode, utf8mb4CollationCode = 0, 1, 4, 6, 18
+	const flagsCode, sqlModeCode, charsetCode, catalogCode, xidCode, utf8mb4CollationCode = 0, 1, 4, 6, 17, 18
 	const noForeignKeyChecks = 1 << 26
 	collation, flags := e.Charset("utf8mb4").ID, catalog.Choose(e.Dialect, 0, 1<<24)
 	if s.SkipsForeignKeys {
@@ -177,6 +177,9 @@ func (e *encoder) addQuery(s Statement) {
 	status = appendString(append(status, catalogCode), "std")
 	status = appendInt(appendInt(appendInt(append(status, charsetCode), collation, 2), collation, 2), e.Charset("").ID, 2)
 	if !e.MariaDB {
+		if e.group.Kind == DDL && !e.group.Unchanged { // atomic DDL
+			status = appendInt(append(status, xidCode), e.xid, 8)
+		}
 		status = appendInt(append(status, utf8mb4CollationCode), collation, 2)
 	}
 
@@ -238,7 +241,7 @@ func (e *encoder) addMariaDBGTID() {
 	case XACommit, XARollback:
 		b = appendXID(append(b, standalone|transactional|parallel|completedXA), g.XID, 1)
 	}
-	if g.Kind == XAPrepare || g.Unchanged {
+	if g.Kind == XAPrepare || (g.Unchanged && g.Kind != DDL) {
 		b = append(b, 1, 0xff) // no engine needs recovery
 	}
 	b = append(b, make([]byte, max(minLength-len(b), 0))...)
