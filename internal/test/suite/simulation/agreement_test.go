@@ -3,6 +3,7 @@ package simulation
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -39,31 +40,34 @@ func TestAgreement(t *testing.T) {
 	}
 }
 
-// compareBackends requires that the simulated server can produce an outcome of the real one. A scenario
-// may have several outcomes, because retry delays and the order of goroutines vary.
+// compareBackends requires that the simulated server can produce the outcome of one real run. A scenario
+// may have several outcomes, because the order of goroutines at one instant varies.
 func compareBackends(t *testing.T, s scenario, servers backend) {
 	t.Helper()
-	const realAttempts, simulatedAttempts = 3, 10
+	const attempts = 10
 	s.settings = must(s.settings.with("visibility=0s")) // a real server has no such setting
-	var got, want result
-	for range realAttempts {
-		if want = runWatched(t, s, servers); len(want.violations) > 0 {
-			t.Fatalf("the scenario fails on the real server:\n%s\n%s", s, describe(want))
-		}
-		for range simulatedAttempts {
-			if got = simulate(t, s); slices.Equal(listOutcome(got), listOutcome(want)) {
-				return
-			}
+	s.settings = must(s.settings.with("brokers=1"))     // several would get random partitions
+	want := runWatched(t, s, servers)
+	if len(want.violations) > 0 {
+		t.Fatalf("the scenario fails on the real server:\n%s\n%s", s, describe(want))
+	}
+	var got result
+	for range attempts {
+		if got = simulate(t, s); slices.Equal(listOutcome(got), listOutcome(want)) {
+			return
 		}
 	}
 	t.Errorf("the outcomes differ (-real +simulated):\n%s\n%s\nREAL: %s\nSIMULATED: %s", cmp.Diff(listOutcome(want), listOutcome(got)), s, describe(want), describe(got))
 }
 
-// listOutcome returns the final tables, the verdict on each topic, and the stops and reports of a run.
+// listOutcome returns the final tables, the verdict on each topic, and the stops, reports and marks of a run.
 func listOutcome(r result) []string {
 	lines := slices.DeleteFunc(slices.Collect(maps.Keys(r.counts)), func(name string) bool {
 		return !strings.HasPrefix(name, "stop ") && !strings.HasPrefix(name, "report ")
 	})
+	for _, line := range r.log {
+		lines = append(lines, listLoggedMarks(line)...)
+	}
 	for table, digest := range r.tables {
 		lines = append(lines, "table "+table+" "+digest)
 	}
@@ -74,5 +78,17 @@ func listOutcome(r result) []string {
 		lines = append(lines, v.String())
 	}
 	slices.Sort(lines)
-	return lines
+	return slices.Compact(lines)
+}
+
+// listLoggedMarks returns the reason and the output of each mark that a line of the log sets.
+func listLoggedMarks(line string) (marks []string) {
+	if !strings.Contains(line, markedMessage) {
+		return nil
+	}
+	fields := regexp.MustCompile(`reason=(\S+) .*?outputs=\[(.*?)]`).FindStringSubmatch(line)
+	for output := range strings.FieldsSeq(strings.ReplaceAll(fields[2], " (", "(")) {
+		marks = append(marks, "mark "+fields[1]+" "+output)
+	}
+	return marks
 }
