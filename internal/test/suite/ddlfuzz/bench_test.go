@@ -17,6 +17,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/sqlgen"
 	"cdcd/schema"
 )
 
@@ -58,7 +59,7 @@ func startServer(t *testing.T, v mysqltest.Version, option mysqltest.Option) *be
 	t.Helper()
 	s := mysqltest.Start(t, v, option, mysqltest.Flags("--innodb-flush-method=nosync", "--sync-binlog=0", "--event-scheduler=ON"))
 	b := &bench{server: s, db: s.DB(t), counts: counts{accepted: map[bool]int{}, refused: map[bool]int{}, refusals: map[string]int{}}}
-	b.in = &inspector{conn: b.connect(t), maria: s.Flavor == mysqltest.MariaDB, names: databaseNames, types: "'BASE TABLE'"}
+	b.in = &inspector{conn: b.connect(t), maria: s.Flavor == mysqltest.MariaDB, names: sqlgen.DatabaseNames}
 	t.Cleanup(func() { _ = b.in.conn.Close() })
 	return b
 }
@@ -82,8 +83,8 @@ func (b *bench) restart(t *testing.T) {
 	if b.tail != nil {
 		_ = b.tail.Close()
 	}
-	for _, name := range databaseNames {
-		b.server.Exec(t, "DROP DATABASE IF EXISTS "+backquoted(name))
+	for _, name := range sqlgen.DatabaseNames {
+		b.server.Exec(t, "DROP DATABASE IF EXISTS "+sqlgen.Quote(name))
 	}
 	b.tracker = b.newTracker()
 	if err := schema.Load(t.Context(), b.in, b.tracker); err != nil {
@@ -123,7 +124,7 @@ func (b *bench) newTracker() *schema.Tracker {
 }
 
 // play runs a sequence and returns what it ran, up to the first difference.
-func (b *bench) play(t *testing.T, next source) (list []batch, err error) {
+func (b *bench) play(t *testing.T, next source) (list []sqlgen.Batch, err error) {
 	t.Helper()
 	conn := b.connect(t)
 	defer discard(conn)
@@ -145,19 +146,19 @@ func (b *bench) play(t *testing.T, next source) (list []batch, err error) {
 			return list, nil
 		}
 		list = append(list, batch)
-		for _, s := range batch.stmts {
-			b.run(t, conn, s, batch.rows, &settings)
+		for _, s := range batch.Stmts {
+			b.run(t, conn, s, batch.Rows, &settings)
 		}
 		st = b.in.state(t)
 		changes, err := b.read(t, st)
-		if err == nil && !batch.rows {
+		if err == nil && !batch.Rows {
 			err = b.compareTables(t, st)
 		}
 		if err != nil {
 			return list, err
 		}
 		after := b.content(t, st)
-		if err := before.compare(st, changes, after, batch.rows); err != nil {
+		if err := before.compare(st, changes, after, batch.Rows); err != nil {
 			return list, err
 		}
 		before = after
@@ -182,24 +183,24 @@ func discard(conn *sql.Conn) {
 }
 
 // run runs a statement; one that the server refuses is counted.
-func (b *bench) run(t *testing.T, conn *sql.Conn, s stmt, rows bool, settings *string) {
+func (b *bench) run(t *testing.T, conn *sql.Conn, s sqlgen.Statement, rows bool, settings *string) {
 	t.Helper()
 	exec := func(text string) error {
 		_, err := conn.ExecContext(t.Context(), text)
 		return err
 	}
 	var err error
-	if s.settings != *settings {
-		if err := exec("SET SESSION " + s.settings); err != nil {
-			panic(serverError{"SET SESSION " + s.settings, err})
+	if s.Settings != *settings {
+		if err := exec("SET SESSION " + s.Settings); err != nil {
+			panic(serverError{"SET SESSION " + s.Settings, err})
 		}
-		*settings = s.settings
+		*settings = s.Settings
 	}
-	if s.use != "" {
-		err = exec("USE " + backquoted(s.use)) // each time: it may have been dropped in between
+	if s.Use != "" {
+		err = exec("USE " + sqlgen.Quote(s.Use)) // each time: it may have been dropped in between
 	}
 	if err == nil {
-		err = exec(s.text)
+		err = exec(s.Text)
 	}
 	var refusal *mysql.MySQLError
 	switch {
@@ -210,10 +211,10 @@ func (b *bench) run(t *testing.T, conn *sql.Conn, s stmt, rows bool, settings *s
 		b.refused[rows]++
 		b.refusals[fmt.Sprintf("rows=%t %d %.160s", rows, refusal.Number, refusal.Message)]++
 		if testing.Verbose() && refusal.Number == 1064 {
-			t.Logf("%s\n%s", refusal.Message, s.text)
+			t.Logf("%s\n%s", refusal.Message, s.Text)
 		}
 	default:
-		panic(serverError{s.text, err})
+		panic(serverError{s.Text, err})
 	}
 }
 
@@ -234,12 +235,12 @@ func (b *bench) logRefusals(t *testing.T) {
 // change is a row before and after, in the text form; nil for none. A change with neither is a
 // TRUNCATE.
 type change struct {
-	table         key
+	table         sqlgen.Key
 	before, after []string
 }
 
 // read decodes all that the binlog has by now.
-func (b *bench) read(t *testing.T, st *state) ([]change, error) {
+func (b *bench) read(t *testing.T, st *sqlgen.State) ([]change, error) {
 	t.Helper()
 	b.mark++
 	if _, err := b.in.conn.ExecContext(t.Context(), fmt.Sprintf("INSERT INTO done.mark VALUES (%d)", b.mark)); err != nil {
@@ -273,10 +274,10 @@ func (b *bench) read(t *testing.T, st *state) ([]change, error) {
 	}
 }
 
-func decodeRows(rows *event.Rows, st *state) (out []change, err error) {
-	k := key{rows.Table.ID.Database, rows.Table.ID.Name}
-	is := st.table(k)
-	if is == nil || len(is.columns) != len(rows.Table.Columns) {
+func decodeRows(rows *event.Rows, st *sqlgen.State) (out []change, err error) {
+	k := sqlgen.Key{DB: rows.Table.ID.Database, Name: rows.Table.ID.Name}
+	is := st.Table(k)
+	if is == nil || len(is.Columns) != len(rows.Table.Columns) {
 		return nil, fmt.Errorf("rows of %s, of which the server has no table like that", rows.Table.ID)
 	}
 	n := len(rows.Table.Columns)
@@ -300,18 +301,10 @@ func decodeRows(rows *event.Rows, st *state) (out []change, err error) {
 	}
 }
 
-func decodedRow(row []event.Value, tb *schema.Table, is *table) []string {
+func decodedRow(row []event.Value, tb *schema.Table, is *sqlgen.Table) []string {
 	out := make([]string, len(row))
 	for i := range row {
-		out[i] = decoded(&row[i], &tb.Columns[i], &is.columns[i])
+		out[i] = decoded(&row[i], &tb.Columns[i], &is.Columns[i])
 	}
 	return out
-}
-
-func (s *state) table(k key) *table {
-	i := slices.IndexFunc(s.tables, func(t *table) bool { return t.key() == k })
-	if i < 0 {
-		return nil
-	}
-	return s.tables[i]
 }

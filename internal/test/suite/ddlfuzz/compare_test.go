@@ -7,48 +7,49 @@ import (
 	"strconv"
 	"strings"
 
+	"cdcd/internal/test/env/sqlgen"
 	"cdcd/schema"
 )
 
 // differences compares a table of the tracker with what information_schema says.
-func differences(got *schema.Table, want *table, maria bool) (diffs []string) {
+func differences(got *schema.Table, want *sqlgen.Table, maria bool) (diffs []string) {
 	differ := func(what, g, w string) {
 		if g != w {
-			diffs = append(diffs, fmt.Sprintf("%s.%s %s: tracker %q, server %q", want.db, want.name, what, g, w))
+			diffs = append(diffs, fmt.Sprintf("%s.%s %s: tracker %q, server %q", want.DB, want.Name, what, g, w))
 		}
 	}
-	differ("engine", engineOf(got), want.engine)
-	differ("charset", got.Charset, charsetOf(want.collation))
+	differ("engine", engineOf(got), want.Engine)
+	differ("charset", got.Charset, charsetOf(want.Collation))
 	if got.Collation != "" {
-		differ("collation", got.Collation, want.collation)
+		differ("collation", got.Collation, want.Collation)
 	}
-	differ("columns", fmt.Sprintf("%q", names(got)), fmt.Sprintf("%q", want.names()))
-	if len(diffs) > 0 || len(got.Columns) != len(want.columns) {
+	differ("columns", fmt.Sprintf("%q", names(got)), fmt.Sprintf("%q", want.Names()))
+	if len(diffs) > 0 || len(got.Columns) != len(want.Columns) {
 		return diffs
 	}
 	for i := range got.Columns {
-		c, w := &got.Columns[i], &want.columns[i]
-		at := func(what string) string { return "column " + w.name + " " + what }
+		c, w := &got.Columns[i], &want.Columns[i]
+		at := func(what string) string { return "column " + w.Name + " " + what }
 		differ(at("type"), typeOf(c, w, maria), serverType(w))
 		charset := c.Charset
 		if maria && c.Type == schema.TypeJSON && charset == "" { // a LONGTEXT
 			charset = "utf8mb4"
 		}
-		differ(at("charset"), charset, w.charset)
+		differ(at("charset"), charset, w.Charset)
 		if c.Collation != "" {
-			differ(at("collation"), c.Collation, w.collation)
+			differ(at("collation"), c.Collation, w.Collation)
 		}
-		differ(at("nullable"), fmt.Sprint(c.Nullable), fmt.Sprint(w.nullable))
+		differ(at("nullable"), fmt.Sprint(c.Nullable), fmt.Sprint(w.Nullable))
 		differ(at("attributes"), attributesOf(c), serverAttributes(c, w))
-		if !oddDefault(w) && (maria || !want.inPrimary(w.name)) {
+		if !oddDefault(w) && (maria || !inPrimary(want, w.Name)) {
 			differ(at("default"), defaultOf(c), serverDefault(c, w, maria))
 		}
 		if !maria {
-			n, _ := strconv.ParseUint(w.srs.String, 10, 32)
+			n, _ := strconv.ParseUint(w.SRS.String, 10, 32)
 			differ(at("srid"), fmt.Sprint(c.SRID), fmt.Sprint(n))
 		}
 	}
-	differ("indexes", indexesOf(got), want.indexText())
+	differ("indexes", indexesOf(got), serverIndexes(want))
 	return diffs
 }
 
@@ -77,13 +78,6 @@ func names(t *schema.Table) (out []string) {
 	return out
 }
 
-func (t *table) names() (out []string) {
-	for i := range t.columns {
-		out = append(out, t.columns[i].name)
-	}
-	return out
-}
-
 // typeNames are the types as servers print them; of texts and blobs only the
 // family, since the server chooses the width.
 var typeNames = map[schema.Type]string{
@@ -101,7 +95,7 @@ var typeNames = map[schema.Type]string{
 }
 
 // typeOf is the column's type in the form of serverType.
-func typeOf(c *schema.Column, is *column, maria bool) string {
+func typeOf(c *schema.Column, is *sqlgen.Column, maria bool) string {
 	name := typeNames[c.Type]
 	switch c.Type {
 	case schema.TypeJSON:
@@ -109,7 +103,7 @@ func typeOf(c *schema.Column, is *column, maria bool) string {
 			name = "text"
 		}
 	case schema.TypeFloat, schema.TypeDouble, schema.TypeReal:
-		if c.Type == schema.TypeFloat && c.Length > 24 && c.Scale < 0 || c.Type == schema.TypeReal && is.dataType == "float" {
+		if c.Type == schema.TypeFloat && c.Length > 24 && c.Scale < 0 || c.Type == schema.TypeReal && is.DataType == "float" {
 			name = map[string]string{"float": "double", "double": "float"}[name] // REAL_AS_FLOAT
 		}
 		if c.Scale >= 0 {
@@ -129,7 +123,7 @@ func typeOf(c *schema.Column, is *column, maria bool) string {
 		name = fmt.Sprintf("%s(%d)", name, n)
 	case schema.TypeVarchar, schema.TypeVarbinary:
 		name = fmt.Sprintf("%s(%d)", name, c.Length)
-		if c.Length > 16000 && !strings.HasPrefix(is.dataType, "var") { // the tracker keeps an oversized type as written
+		if c.Length > 16000 && !strings.HasPrefix(is.DataType, "var") { // the tracker keeps an oversized type as written
 			name = map[schema.Type]string{schema.TypeVarchar: "text", schema.TypeVarbinary: "blob"}[c.Type]
 		}
 	case schema.TypeVector:
@@ -170,14 +164,14 @@ var (
 )
 
 // serverType is COLUMN_TYPE without what says nothing.
-func serverType(c *column) string {
-	s := c.columnType
-	if c.dataType == "enum" || c.dataType == "set" {
+func serverType(c *sqlgen.Column) string {
+	s := c.ColumnType
+	if c.DataType == "enum" || c.DataType == "set" {
 		var members []string
 		for _, m := range label.FindAllStringSubmatch(s, -1) {
 			members = append(members, unescaped(m[1]))
 		}
-		return c.dataType + "(" + labels(members) + ")"
+		return c.DataType + "(" + labels(members) + ")"
 	}
 	s = displayWidth.ReplaceAllString(s, "$1")
 	s = anyWidth.ReplaceAllString(s, "$2")
@@ -197,23 +191,23 @@ func attributesOf(c *schema.Column) string {
 // MariaDB makes one up for a compressed VARCHAR, and MySQL loses some. It loses
 // those of a primary key where ALTER TABLE sets them and does no more, too. MariaDB 11.8
 // prints LOCALTIME as curtime().
-func oddDefault(c *column) bool {
-	return compressed.MatchString(c.columnType) || strings.HasPrefix(c.def.String, "curtime(") || strings.Contains(c.extra, "DEFAULT_GENERATED") && !c.def.Valid
+func oddDefault(c *sqlgen.Column) bool {
+	return compressed.MatchString(c.ColumnType) || strings.HasPrefix(c.Default.String, "curtime(") || strings.Contains(c.Extra, "DEFAULT_GENERATED") && !c.Default.Valid
 }
 
-func (t *table) inPrimary(name string) bool {
-	return slices.ContainsFunc(t.indexes, func(ix index) bool { return ix.name == "PRIMARY" && slices.Contains(ix.columns, name) })
+func inPrimary(t *sqlgen.Table, name string) bool {
+	return slices.ContainsFunc(t.Indexes, func(ix sqlgen.Index) bool { return ix.Name == "PRIMARY" && slices.Contains(ix.Columns, name) })
 }
 
 // implied tells a TIMESTAMP that has what explicit_defaults_for_timestamp=OFF
 // gives it, without a word in the statement. Debezium does not know of it, so
 // that the tracker must not.
-func implied(c *schema.Column, is *column) bool {
-	return c.Type == schema.TypeTimestamp && (c.Default.Kind == schema.DefaultNone || c.Default.Kind == schema.DefaultNull) && !is.nullable
+func implied(c *schema.Column, is *sqlgen.Column) bool {
+	return c.Type == schema.TypeTimestamp && (c.Default.Kind == schema.DefaultNone || c.Default.Kind == schema.DefaultNull) && !is.Nullable
 }
 
-func serverAttributes(folded *schema.Column, c *column) string {
-	has := func(s string) bool { return strings.Contains(strings.ToLower(c.extra), s) }
+func serverAttributes(folded *schema.Column, c *sqlgen.Column) string {
+	has := func(s string) bool { return strings.Contains(strings.ToLower(c.Extra), s) }
 	return attributes(has("auto_increment"), has("on update current_timestamp") && (folded.OnUpdate || !implied(folded, c)), has("virtual generated") || has("stored generated"), has("invisible"))
 }
 
@@ -270,7 +264,7 @@ func plain(text string) string {
 	return "literal " + strings.TrimRight(text, " ")
 }
 
-func serverDefault(folded *schema.Column, c *column, maria bool) string {
+func serverDefault(folded *schema.Column, c *sqlgen.Column, maria bool) string {
 	if implied(folded, c) {
 		return "none"
 	}
@@ -287,12 +281,12 @@ func serverDefault(folded *schema.Column, c *column, maria bool) string {
 // introducer is what MariaDB leaves in front of the default of a TEXT.
 var introducer = regexp.MustCompile(`^_[a-z0-9]+'`)
 
-func printedDefault(c *column, maria bool) string {
-	text := introducer.ReplaceAllString(c.def.String, "'")
+func printedDefault(c *sqlgen.Column, maria bool) string {
+	text := introducer.ReplaceAllString(c.Default.String, "'")
 	now := strings.HasPrefix(strings.ToLower(text), "current_timestamp") || strings.HasPrefix(strings.ToLower(text), "now(") ||
 		strings.HasPrefix(text, "localtimestamp(")
 	switch {
-	case !c.def.Valid, maria && text == "NULL":
+	case !c.Default.Valid, maria && text == "NULL":
 		return "none"
 	case maria && now && !strings.Contains(text, " "):
 		return "now"
@@ -300,9 +294,9 @@ func printedDefault(c *column, maria bool) string {
 		return plain(unescaped(text[1 : len(text)-1]))
 	case maria && !isNumber(text):
 		return "expression"
-	case now && strings.Contains(c.extra, "DEFAULT_GENERATED") && strings.HasPrefix(text, "CURRENT"):
+	case now && strings.Contains(c.Extra, "DEFAULT_GENERATED") && strings.HasPrefix(text, "CURRENT"):
 		return "now"
-	case strings.Contains(c.extra, "DEFAULT_GENERATED"):
+	case strings.Contains(c.Extra, "DEFAULT_GENERATED"):
 		return "expression"
 	}
 	return plain(text)
@@ -329,11 +323,11 @@ func indexesOf(t *schema.Table) string {
 	return strings.Join(out, "; ")
 }
 
-func (t *table) indexText() string {
+func serverIndexes(t *sqlgen.Table) string {
 	var out []string
-	for _, ix := range t.indexes {
-		columns := slices.DeleteFunc(slices.Clone(ix.columns), func(s string) bool { return s == "" })
-		out = append(out, indexText(ix.name, ix.unique, len(columns) < len(ix.columns), columns))
+	for _, ix := range t.Indexes {
+		columns := slices.DeleteFunc(slices.Clone(ix.Columns), func(s string) bool { return s == "" })
+		out = append(out, indexText(ix.Name, ix.Unique, len(columns) < len(ix.Columns), columns))
 	}
 	slices.Sort(out)
 	return strings.Join(out, "; ")

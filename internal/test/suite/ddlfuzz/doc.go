@@ -1,7 +1,7 @@
 // Package ddlfuzz contains only tests. They run random sequences of DDL and row changes on real
 // servers, and compare what cdcd reads from the binlog with the server.
 //
-// The generator uses a seed and the current information_schema, so the server accepts most
+// Package sqlgen uses a seed and the current information_schema, so the server accepts most
 // statements. Rejected statements are counted. A failure prints its seed; set CDCD_SEED to run
 // that sequence first. A failing sequence is minimized by removing statements while it still fails.
 //
@@ -19,7 +19,7 @@
 //
 // # TestRound
 //
-// TestRound adds every form of DML (dml_test.go), and uses the cdcd binary with the default
+// TestRound adds every form of DML, and uses the cdcd binary with the default
 // binlog_row_metadata. The connector is stopped while several sequences run, and each sequence
 // ends with DDL on all tables, so the connector cannot recover a definition from the server. Then:
 //

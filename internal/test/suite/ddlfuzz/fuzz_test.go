@@ -10,6 +10,7 @@ import (
 
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/sqlgen"
 )
 
 // How many sequences run on each server, and how many failures end a run.
@@ -56,44 +57,37 @@ func TestSequences(t *testing.T) {
 	}
 }
 
-// batch is one DDL statement, or changes of rows.
-type batch struct {
-	rows  bool
-	stmts []stmt
-	last  bool // the batch ends a phase of TestRound
-}
-
 // source gives the next batch for a state; false at the end.
-type source func(*state) (batch, bool)
+type source func(*sqlgen.State) (sqlgen.Batch, bool)
 
 // generated is a source of new batches: each DDL alone, and changes of rows
 // behind what belongs together.
-func generated(g *generator) source {
-	queue, steps, rows := g.prologue(), 6+g.r.IntN(8), false
-	return func(st *state) (batch, bool) {
+func generated(g *sqlgen.Generator) source {
+	queue, steps, rows := g.Prologue(), 6+g.Rand.IntN(8), false
+	return func(st *sqlgen.State) (sqlgen.Batch, bool) {
 		for {
 			switch {
 			case len(queue) > 0:
 				s := queue[0]
 				queue, rows = queue[1:], true
-				return batch{stmts: []stmt{s}}, true
+				return sqlgen.Batch{Stmts: []sqlgen.Statement{s}}, true
 			case rows:
 				rows = false
-				return batch{rows: true, stmts: g.changeRows(st)}, true
+				return sqlgen.Batch{Rows: true, Stmts: g.ChangeRows(st)}, true
 			case steps == 0:
-				return batch{}, false
+				return sqlgen.Batch{}, false
 			}
 			steps--
-			queue = g.next(st)
+			queue = g.Next(st)
 		}
 	}
 }
 
 // replayed is a source of batches that are there already.
-func replayed(list []batch) source {
-	return func(*state) (batch, bool) {
+func replayed(list []sqlgen.Batch) source {
+	return func(*sqlgen.State) (sqlgen.Batch, bool) {
 		if len(list) == 0 {
-			return batch{}, false
+			return sqlgen.Batch{}, false
 		}
 		b := list[0]
 		list = list[1:]
@@ -105,7 +99,7 @@ func replayed(list []batch) source {
 func (b *bench) sequence(t *testing.T, seed uint64, shorten bool) bool {
 	t.Helper()
 	b.sequences++
-	list, err := b.play(t, generated(newGenerator(seed, b.in.maria)))
+	list, err := b.play(t, generated(sqlgen.New(seed, b.in.maria)))
 	if err == nil {
 		return true
 	}
@@ -129,7 +123,7 @@ func (b *bench) sequence(t *testing.T, seed uint64, shorten bool) bool {
 }
 
 // shortened leaves out batches for as long as the rest fails.
-func (b *bench) shortened(t *testing.T, list []batch, err error) ([]batch, error) {
+func (b *bench) shortened(t *testing.T, list []sqlgen.Batch, err error) ([]sqlgen.Batch, error) {
 	t.Helper()
 	b.again = true
 	defer func() { b.again = false }()
@@ -147,20 +141,20 @@ func (b *bench) shortened(t *testing.T, list []batch, err error) ([]batch, error
 }
 
 // script is what a user types to see the failure.
-func script(list []batch) string {
+func script(list []sqlgen.Batch) string {
 	var out strings.Builder
 	use, settings := "", ""
 	for _, b := range list {
-		for _, s := range b.stmts {
-			if s.use != "" && s.use != use {
-				use = s.use
-				fmt.Fprintf(&out, "USE %s;\n", backquoted(use))
+		for _, s := range b.Stmts {
+			if s.Use != "" && s.Use != use {
+				use = s.Use
+				fmt.Fprintf(&out, "USE %s;\n", sqlgen.Quote(use))
 			}
-			if s.settings != settings {
-				settings = s.settings
+			if s.Settings != settings {
+				settings = s.Settings
 				fmt.Fprintf(&out, "SET SESSION %s;\n", settings)
 			}
-			fmt.Fprintf(&out, "%s;\n", s.text)
+			fmt.Fprintf(&out, "%s;\n", s.Text)
 		}
 	}
 	return out.String()

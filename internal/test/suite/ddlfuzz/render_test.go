@@ -12,17 +12,18 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/test/env/sqlgen"
 	"cdcd/schema"
 )
 
-// query is what SELECT asks for to get a value in the text form. Sessions
+// selectExpression is what SELECT asks for to get a value in the text form. Sessions
 // have time_zone +00:00.
-func (c *column) query() string {
-	if c.unlogged {
+func selectExpression(c *sqlgen.Column) string {
+	if c.Unlogged {
 		return "NULL"
 	}
-	n := backquoted(c.name)
-	switch c.dataType {
+	n := sqlgen.Quote(c.Name)
+	switch c.DataType {
 	case "tinyint", "smallint", "mediumint", "int", "bigint", "year", "decimal":
 		return n + "+0" // without the zeros of ZEROFILL
 	case "bit":
@@ -43,9 +44,9 @@ func (c *column) query() string {
 	return "HEX(" + n + ")" // bytes, spatial types, vectors
 }
 
-// selected brings what SELECT gave to the text form.
-func (c *column) selected(s string) string {
-	switch c.dataType {
+// selectedText brings what SELECT gave to the text form.
+func selectedText(c *sqlgen.Column, s string) string {
+	switch c.DataType {
 	case "float", "double":
 		f, err := strconv.ParseFloat(s, 64)
 		if err != nil {
@@ -102,8 +103,8 @@ func canonicalNumbers(v any) any {
 }
 
 // decoded is a value of a row event in the text form, "NULL" for none.
-func decoded(v *event.Value, c *schema.Column, is *column) string {
-	if is.unlogged {
+func decoded(v *event.Value, c *schema.Column, is *sqlgen.Column) string {
+	if is.Unlogged {
 		return "NULL"
 	}
 	switch v.Kind {
@@ -130,17 +131,17 @@ func decoded(v *event.Value, c *schema.Column, is *column) string {
 	case event.Date, event.Datetime, event.Time, event.Timestamp:
 		return decodedTime(v, c)
 	case event.JSON:
-		if is.dataType == "json" && len(v.Bytes) == 0 {
+		if is.DataType == "json" && len(v.Bytes) == 0 {
 			return "null" // what INSERT IGNORE makes of a missing value; SELECT prints it so
 		}
-		if is.dataType == "json" {
+		if is.DataType == "json" {
 			return canonicalJSON(string(v.Bytes))
 		}
 	case event.Binary:
-		if is.dataType == "uuid" { // without the zeros at its end, as BINARY
+		if is.DataType == "uuid" { // without the zeros at its end, as BINARY
 			return upperHex(append(bytes.Clone(v.Bytes), make([]byte, 16-len(v.Bytes))...))
 		}
-		if is.dataType == "binary" {
+		if is.DataType == "binary" {
 			return withoutZeros(upperHex(v.Bytes))
 		}
 	case event.String:

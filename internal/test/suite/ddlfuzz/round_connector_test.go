@@ -20,6 +20,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/sqlgen"
 	"cdcd/internal/verify"
 )
 
@@ -65,7 +66,7 @@ func (r *round) run(trials iter.Seq[*trial]) []*trial {
 	c.checkSnapshot("incremental")
 	c.checkSnapshot("blocking")
 	for _, tr := range c.healthy() {
-		if !c.executeOrRevive(tr, replayed(tr.generator.lastChanges(tr.last().state))) {
+		if !c.executeOrRevive(tr, replayed(lastChanges(tr.generator, tr.last().state))) {
 			return slices.DeleteFunc(c.trials, func(tr *trial) bool { return tr.err == nil })
 		}
 	}
@@ -75,9 +76,9 @@ func (r *round) run(trials iter.Seq[*trial]) []*trial {
 }
 
 // lastChanges gives cdcd verify streamed records to compare.
-func (g *generator) lastChanges(st *state) []batch {
-	if list := g.workload(st, 0); len(list) > 0 {
-		return []batch{{rows: true, last: true, stmts: list[0].stmts}}
+func lastChanges(g *sqlgen.Generator, st *sqlgen.State) []sqlgen.Batch {
+	if list := g.Workload(st, 0); len(list) > 0 {
+		return []sqlgen.Batch{{Rows: true, Last: true, Stmts: list[0].Stmts}}
 	}
 	return nil
 }
@@ -110,7 +111,7 @@ func (c *connectorRun) configure() {
 	ignored := []string{"none"}
 	for _, tr := range c.trials {
 		if tr.err != nil {
-			ignored = append(ignored, tr.generator.names...)
+			ignored = append(ignored, tr.generator.Names...)
 		}
 	}
 	maps.Copy(props, map[string]string{
@@ -206,7 +207,7 @@ var trialPrefix = regexp.MustCompile(`s\d+_fuzz`)
 func (c *connectorRun) trialNamedIn(text string) *trial {
 	prefix := trialPrefix.FindString(text)
 	for _, tr := range c.trials {
-		if prefix != "" && strings.HasPrefix(tr.generator.names[0], prefix) {
+		if prefix != "" && strings.HasPrefix(tr.generator.Names[0], prefix) {
 			return tr
 		}
 	}
@@ -305,21 +306,21 @@ func (c *connectorRun) checkPhase(o oracle, previous, p *phase, records []record
 
 // restoreVirtualColumns applies a limit: for a multi-table DELETE, MySQL can log wrong values of
 // VIRTUAL columns. They are replaced with those of an earlier row that has the same other values.
-func restoreVirtualColumns(st *state, before content, changes []change) {
+func restoreVirtualColumns(st *sqlgen.State, before content, changes []change) {
 	known := map[string][][]string{} // several rows can differ only in the magnitude of a BOOLEAN
-	stored := func(k key, row []string) string {
+	stored := func(k sqlgen.Key, row []string) string {
 		row = slices.Clone(row)
-		for i, c := range st.table(k).columns {
-			if strings.Contains(c.extra, "VIRTUAL GENERATED") && i < len(row) {
+		for i, c := range st.Table(k).Columns {
+			if strings.Contains(c.Extra, "VIRTUAL GENERATED") && i < len(row) {
 				row[i] = excluded
 			}
 		}
 		return fmt.Sprintf("%q %q", k, row)
 	}
-	for _, tb := range st.tables {
-		for text := range before[tb.key()] {
+	for _, tb := range st.Tables {
+		for text := range before[tb.Key()] {
 			row := strings.Split(text, separator)
-			k := stored(tb.key(), row)
+			k := stored(tb.Key(), row)
 			known[k] = append(known[k], row)
 		}
 	}
@@ -333,10 +334,10 @@ func restoreVirtualColumns(st *state, before content, changes []change) {
 	}
 }
 
-func (c *connectorRun) convert(o oracle, st *state, records []record) (changes []change, err error) {
+func (c *connectorRun) convert(o oracle, st *sqlgen.State, records []record) (changes []change, err error) {
 	for _, r := range records {
-		ch := change{table: key{r.Source.DB, r.Source.Table}}
-		tb := st.table(ch.table)
+		ch := change{table: sqlgen.Key{DB: r.Source.DB, Name: r.Source.Table}}
+		tb := st.Table(ch.table)
 		if tb == nil {
 			return nil, fmt.Errorf("a record of %v, which does not exist", ch.table)
 		}
@@ -361,8 +362,8 @@ func (c *connectorRun) convert(o oracle, st *state, records []record) (changes [
 }
 
 // checkKey requires that a record's key consists of the row's primary key, if the table has one.
-func (r *record) checkKey(tb *table) error {
-	i := slices.IndexFunc(tb.indexes, func(ix index) bool { return ix.name == "PRIMARY" })
+func (r *record) checkKey(tb *sqlgen.Table) error {
+	i := slices.IndexFunc(tb.Indexes, func(ix sqlgen.Index) bool { return ix.Name == "PRIMARY" })
 	if i < 0 || r.Op == "t" {
 		return nil
 	}
@@ -370,20 +371,20 @@ func (r *record) checkKey(tb *table) error {
 	if row == nil {
 		row = r.Before
 	}
-	for _, name := range tb.indexes[i].columns {
+	for _, name := range tb.Indexes[i].Columns {
 		if v, ok := row[name]; ok {
 			want[name] = v
 		}
 	}
 	if !reflect.DeepEqual(r.key, want) {
-		return fmt.Errorf("table %v: the key is %v, want %v", tb.key(), r.key, want)
+		return fmt.Errorf("table %v: the key is %v, want %v", tb.Key(), r.key, want)
 	}
 	return nil
 }
 
 // checkSnapshot takes a snapshot of all tables, and compares its records with SELECT.
 func (c *connectorRun) checkSnapshot(kind string) {
-	if c.catchUp(); !slices.ContainsFunc(c.healthy(), func(tr *trial) bool { return len(tr.last().state.tables) > 0 }) {
+	if c.catchUp(); !slices.ContainsFunc(c.healthy(), func(tr *trial) bool { return len(tr.last().state.Tables) > 0 }) {
 		return
 	}
 	c.request(http.MethodPost, "/signals", `{"type": "execute-snapshot", "data": {"type": "`+kind+`", "data-collections": [".*"]}}`)
@@ -392,10 +393,10 @@ func (c *connectorRun) checkSnapshot(kind string) {
 	for _, tr := range c.healthy() {
 		st, o := tr.last().state, oracle{snapshot: true, hasReal: tr.declaresReal()}
 		got, want := content{}, o.expected(st, tr.last().selected)
-		for _, tb := range st.tables {
-			got[tb.key()] = map[string]int{}
-			if kind == "incremental" && tb.mayLackOrderedKey() {
-				delete(want, tb.key())
+		for _, tb := range st.Tables {
+			got[tb.Key()] = map[string]int{}
+			if kind == "incremental" && mayLackOrderedKey(tb) {
+				delete(want, tb.Key())
 			}
 		}
 		changes, err := c.convert(o, st, records[tr])
@@ -421,20 +422,20 @@ func (c *connectorRun) lastError() (last string) {
 
 // mayLackOrderedKey applies a limit: an incremental snapshot needs a key, whose columns must allow
 // range scans. Without a primary key, the connector may have chosen any unique index.
-func (t *table) mayLackOrderedKey() bool {
+func mayLackOrderedKey(t *sqlgen.Table) bool {
 	unordered := func(name string) bool {
-		c := first(t.columns, func(c column) bool { return c.name == name })
-		return c != nil && (strings.HasSuffix(c.dataType, "text") || !keyable(c.dataType) ||
-			(c.dataType == "float" || c.dataType == "double") && strings.Contains(c.columnType, ",") ||
-			c.dataType == "char" && strings.Contains(c.collation, "_nopad_") ||
-			c.dataType == "set" && strings.Count(c.columnType, "','") >= 53)
+		c := sqlgen.First(t.Columns, func(c sqlgen.Column) bool { return c.Name == name })
+		return c != nil && (strings.HasSuffix(c.DataType, "text") || !sqlgen.Keyable(c.DataType) ||
+			(c.DataType == "float" || c.DataType == "double") && strings.Contains(c.ColumnType, ",") ||
+			c.DataType == "char" && strings.Contains(c.Collation, "_nopad_") ||
+			c.DataType == "set" && strings.Count(c.ColumnType, "','") >= 53)
 	}
-	return t.isKey(nil) || slices.ContainsFunc(t.indexes, func(ix index) bool {
+	return isKey(t, nil) || slices.ContainsFunc(t.Indexes, func(ix sqlgen.Index) bool {
 		var columns []int
-		for _, name := range ix.columns {
-			columns = append(columns, slices.Index(t.names(), name))
+		for _, name := range ix.Columns {
+			columns = append(columns, slices.Index(t.Names(), name))
 		}
-		return !slices.Contains(columns, -1) && t.isKey(columns) && slices.ContainsFunc(ix.columns, unordered)
+		return !slices.Contains(columns, -1) && isKey(t, columns) && slices.ContainsFunc(ix.Columns, unordered)
 	})
 }
 
@@ -463,27 +464,27 @@ func (c *connectorRun) verify() {
 		}
 	}
 	for _, tr := range c.healthy() {
-		for _, tb := range tr.last().state.tables {
-			if result := results[tb.db+"."+tb.name]; result != nil {
+		for _, tb := range tr.last().state.Tables {
+			if result := results[tb.DB+"."+tb.Name]; result != nil {
 				tr.fail("verify", c.checkResult(tb, result))
 			} else {
-				tr.fail("verify", fmt.Errorf("table %v has no result: %s", tb.key(), report.Error))
+				tr.fail("verify", fmt.Errorf("table %v has no result: %s", tb.Key(), report.Error))
 			}
 		}
 	}
 }
 
-func (c *connectorRun) checkResult(tb *table, result *verify.Result) error {
-	if result.Skipped != "" && !tb.isKey(nil) { // limit: it needs a key
-		return fmt.Errorf("table %v is skipped: %s", tb.key(), result.Skipped)
+func (c *connectorRun) checkResult(tb *sqlgen.Table, result *verify.Result) error {
+	if result.Skipped != "" && !isKey(tb, nil) { // limit: it needs a key
+		return fmt.Errorf("table %v is skipped: %s", tb.Key(), result.Skipped)
 	}
 	for _, f := range result.Findings {
 		omitted := f.Outcome == verify.Unknown && len(f.Columns) > 0 && !slices.ContainsFunc(f.Columns, func(column verify.Column) bool {
-			i := slices.Index(tb.names(), column.Name)
+			i := slices.Index(tb.Names(), column.Name)
 			return i < 0 || !c.oracle.excludes(tb, i)
 		})
 		if !omitted && !mayBeSharedKey(tb, f.Key) {
-			return fmt.Errorf("table %v: %.600s", tb.key(), fmt.Sprintf("%+v", f))
+			return fmt.Errorf("table %v: %.600s", tb.Key(), fmt.Sprintf("%+v", f))
 		}
 	}
 	return nil
@@ -491,14 +492,14 @@ func (c *connectorRun) checkResult(tb *table, result *verify.Result) error {
 
 // mayBeSharedKey applies a limit: several rows have one record key if it contains a BOOLEAN that is
 // true, an empty label, or the epoch or default that replaces an invalid date.
-func mayBeSharedKey(tb *table, key string) bool {
-	return slices.ContainsFunc(tb.columns, func(c column) bool {
-		_, value, inKey := strings.Cut(key, c.name+"=")
-		switch value = strings.TrimPrefix(value, `"`); c.dataType {
+func mayBeSharedKey(tb *sqlgen.Table, key string) bool {
+	return slices.ContainsFunc(tb.Columns, func(c sqlgen.Column) bool {
+		_, value, inKey := strings.Cut(key, c.Name+"=")
+		switch value = strings.TrimPrefix(value, `"`); c.DataType {
 		case "date", "datetime", "timestamp":
-			return inKey && (c.def.Valid || strings.HasPrefix(value, "0") || strings.HasPrefix(value, "1970-01-01T00:00:00"))
+			return inKey && (c.Default.Valid || strings.HasPrefix(value, "0") || strings.HasPrefix(value, "1970-01-01T00:00:00"))
 		case "enum", "set":
-			return inKey && strings.Contains(c.columnType, "(''")
+			return inKey && strings.Contains(c.ColumnType, "(''")
 		case "tinyint":
 			return strings.HasPrefix(value, "true")
 		}

@@ -9,12 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/go-sql-driver/mysql"
-
 	"cdcd/event"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/kafkatest"
 	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/sqlgen"
 )
 
 const (
@@ -26,8 +25,7 @@ const (
 
 // TestRound compares the records of a lagging connector with SELECT; see the package comment.
 func TestRound(t *testing.T) {
-	mysql.RegisterLocalFile(csvFile)
-	mysql.RegisterLocalFile(xmlFile)
+	sqlgen.RegisterFiles()
 	versions, statements, seed := []mysqltest.Version{mysqltest.MySQL97, mysqltest.MariaDB1011}, fewStatements, uint64(daemontest.Setting(t, "CDCD_SEED", 1))
 	if n := daemontest.Setting(t, "CDCD_STATEMENTS", 0); n > 0 || daemontest.Everything() {
 		versions, statements, seed = append(versions, mysqltest.MariaDB118), allStatements, daemontest.Seed(t)
@@ -61,7 +59,7 @@ func newRound(t *testing.T, v mysqltest.Version) *round {
 	r.daemon = daemontest.New(t, daemontest.Config{Kafka: r.kafka.Bootstrap()})
 	r.daemon.Start()
 	r.bench = startServer(t, v, mysqltest.Flags("--local-infile=ON"))
-	r.in.types += ", 'SYSTEM VERSIONED'"
+	r.in.versioned = true
 	r.daemon.Ready()
 	return r
 }
@@ -69,9 +67,9 @@ func newRound(t *testing.T, v mysqltest.Version) *round {
 // trial is one sequence of a round, with the table contents after each phase.
 type trial struct {
 	seed      uint64
-	generator *generator
+	generator *sqlgen.Generator
 	next      source
-	batches   []batch
+	batches   []sqlgen.Batch
 	phases    []phase
 	accepted  int   // statements
 	err       error // the first failure or limit; the sequence is ignored after it
@@ -81,49 +79,49 @@ type trial struct {
 type phase struct {
 	rows     bool
 	end      event.Position
-	state    *state
+	state    *sqlgen.State
 	selected content // at the end
 }
 
 func (r *round) newTrial(seed uint64) *trial {
-	g := newGenerator(seed, r.in.maria)
-	g.names = nil
-	for _, name := range databaseNames {
-		g.names = append(g.names, fmt.Sprintf("s%d_%s", seed%1e6, name))
+	g := sqlgen.New(seed, r.in.maria)
+	g.Names = nil
+	for _, name := range sqlgen.DatabaseNames {
+		g.Names = append(g.Names, fmt.Sprintf("s%d_%s", seed%1e6, name))
 	}
 	return &trial{seed: seed, generator: g, next: withWorkload(g)}
 }
 
 // withWorkload alternates DDL with changes of rows. At the end it adds a column to every table, so
 // that the connector cannot recover any definition from the server.
-func withWorkload(g *generator) source {
-	queue, steps := []batch{{stmts: g.prologue()}}, 2*(6+g.r.IntN(8))
-	return func(st *state) (batch, bool) {
+func withWorkload(g *sqlgen.Generator) source {
+	queue, steps := []sqlgen.Batch{{Stmts: g.Prologue()}}, 2*(6+g.Rand.IntN(8))
+	return func(st *sqlgen.State) (sqlgen.Batch, bool) {
 		for len(queue) == 0 {
 			steps--
 			switch {
 			case steps < -1:
-				return batch{}, false
+				return sqlgen.Batch{}, false
 			case steps == -1:
-				queue = []batch{addColumns(st)}
+				queue = []sqlgen.Batch{addColumns(st)}
 			case steps%2 == 0:
-				queue = g.workload(st, formsPerPhase)
-			case len(st.tables) > 0 && g.chance(6):
-				queue = g.reload(st)
+				queue = g.Workload(st, formsPerPhase)
+			case len(st.Tables) > 0 && g.Chance(6):
+				queue = g.Reload(st)
 			default:
-				queue = []batch{{stmts: g.next(st)}}
+				queue = []sqlgen.Batch{{Stmts: g.Next(st)}}
 			}
 		}
 		b := queue[0]
 		queue = queue[1:]
-		b.last = len(queue) == 0 || queue[0].rows != b.rows
+		b.Last = len(queue) == 0 || queue[0].Rows != b.Rows
 		return b, true
 	}
 }
 
-func addColumns(st *state) (b batch) {
-	for _, tb := range st.tables {
-		b.stmts = append(b.stmts, stmt{settings: plainSession, text: "ALTER TABLE " + tb.quoted() + " ADD added_last TINYINT"})
+func addColumns(st *sqlgen.State) (b sqlgen.Batch) {
+	for _, tb := range st.Tables {
+		b.Stmts = append(b.Stmts, sqlgen.Statement{Settings: sqlgen.PlainSession, Text: "ALTER TABLE " + tb.Quoted() + " ADD added_last TINYINT"})
 	}
 	return b
 }
@@ -192,7 +190,7 @@ func (r *round) shorten(tr *trial) *trial {
 		for i := len(tr.batches) - size; i > 0 && time.Now().Before(end); i = min(i, len(tr.batches)) - size {
 			list := slices.Concat(tr.batches[:i], tr.batches[i+size:])
 			for j := range list {
-				list[j].last = j == len(list)-1 || list[j+1].rows != list[j].rows
+				list[j].Last = j == len(list)-1 || list[j+1].Rows != list[j].Rows
 			}
 			shorter := r.newTrial(tr.seed)
 			shorter.next = replayed(list)
@@ -218,21 +216,21 @@ func (r *round) execute(tr *trial, next source) (err error) {
 			panic(p)
 		}
 	}()
-	r.in.names = tr.generator.names
-	st, settings := &state{}, ""
+	r.in.names = tr.generator.Names
+	st, settings := &sqlgen.State{}, ""
 	if len(tr.phases) > 0 {
 		st = tr.last().state
 	}
 	for b, ok := next(st); ok; b, ok = next(st) {
 		tr.batches = append(tr.batches, b)
 		before := r.allAccepted()
-		for _, s := range b.stmts {
-			r.bench.run(t, conn, s, b.rows, &settings)
+		for _, s := range b.Stmts {
+			r.bench.run(t, conn, s, b.Rows, &settings)
 		}
 		tr.accepted += r.allAccepted() - before
-		if b.last && (b.rows || len(b.stmts) > 0) {
+		if b.Last && (b.Rows || len(b.Stmts) > 0) {
 			st = r.in.state(t)
-			tr.phases = append(tr.phases, phase{rows: b.rows, end: r.binlogEnd(t), state: st, selected: r.content(t, st)})
+			tr.phases = append(tr.phases, phase{rows: b.Rows, end: r.binlogEnd(t), state: st, selected: r.content(t, st)})
 		}
 	}
 	return nil
@@ -250,7 +248,7 @@ func (tr *trial) fail(stage string, err error) {
 // cutAfter shortens the reproduction to the batches up to the end of a phase.
 func (tr *trial) cutAfter(phase int) {
 	for i, b := range tr.batches {
-		if b.last && (b.rows || len(b.stmts) > 0) {
+		if b.Last && (b.Rows || len(b.Stmts) > 0) {
 			if phase--; phase < 0 {
 				tr.batches = tr.batches[:i+1]
 				return

@@ -15,6 +15,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"cdcd/internal/test/env/sqlgen"
 )
 
 // oracle converts the results of SELECT and the fields of records to a common text form. It uses
@@ -34,35 +36,35 @@ const (
 )
 
 // expected converts selected rows.
-func (o oracle) expected(st *state, selected content) content {
+func (o oracle) expected(st *sqlgen.State, selected content) content {
 	out := content{}
-	for _, tb := range st.tables {
-		if out[tb.key()] = map[string]int{}; o.excludesAll(tb) {
+	for _, tb := range st.Tables {
+		if out[tb.Key()] = map[string]int{}; o.excludesAll(tb) {
 			continue
 		}
-		for row, n := range selected[tb.key()] {
+		for row, n := range selected[tb.Key()] {
 			values := strings.Split(row, separator)
 			for i := range values {
 				switch {
 				case o.excludes(tb, i):
 					values[i] = excluded
 				case values[i] != null:
-					values[i] = o.expectedValue(&tb.columns[i], values[i])
+					values[i] = o.expectedValue(&tb.Columns[i], values[i])
 				}
 			}
-			out[tb.key()][strings.Join(values, separator)] += n
+			out[tb.Key()][strings.Join(values, separator)] += n
 		}
 	}
 	return out
 }
 
-func (o oracle) excludes(tb *table, i int) bool {
-	return o.omitsGenerated && !o.snapshot && tb.generated(i)
+func (o oracle) excludes(tb *sqlgen.Table, i int) bool {
+	return o.omitsGenerated && !o.snapshot && tb.Generated(i)
 }
 
 // excludesAll reports whether the deletes of a table have empty images, which cannot be counted.
-func (o oracle) excludesAll(tb *table) bool {
-	for i := range tb.columns {
+func (o oracle) excludesAll(tb *sqlgen.Table) bool {
+	for i := range tb.Columns {
 		if !o.excludes(tb, i) {
 			return false
 		}
@@ -70,8 +72,8 @@ func (o oracle) excludesAll(tb *table) bool {
 	return true
 }
 
-func (o oracle) expectedValue(c *column, s string) string {
-	switch c.dataType {
+func (o oracle) expectedValue(c *sqlgen.Column, s string) string {
+	switch c.DataType {
 	case "tinyint":
 		return truthIfBool(c, s)
 	case "year":
@@ -94,7 +96,7 @@ func (o oracle) expectedValue(c *column, s string) string {
 	case "point":
 		return cmp.Or(s, originPoint)
 	}
-	if s == "" && !keyable(c.dataType) && c.dataType != "vector" {
+	if s == "" && !sqlgen.Keyable(c.DataType) && c.DataType != "vector" {
 		return emptyCollection
 	}
 	return s
@@ -108,8 +110,8 @@ const (
 
 // longText applies a limit: an empty string in a JSON NOT NULL column is published as {}. MariaDB shows
 // that column as a LONGTEXT.
-func longText(c *column, hexadecimal string) string {
-	if !c.nullable && c.collation == "utf8mb4_bin" && hexadecimal == "7B7D" {
+func longText(c *sqlgen.Column, hexadecimal string) string {
+	if !c.Nullable && c.Collation == "utf8mb4_bin" && hexadecimal == "7B7D" {
 		return ""
 	}
 	return hexadecimal
@@ -117,8 +119,8 @@ func longText(c *column, hexadecimal string) string {
 
 // truthIfBool ignores the magnitude of a TINYINT(1), because information_schema does not show
 // whether it was declared as BOOLEAN, which is published as true or false.
-func truthIfBool(c *column, s string) string {
-	if c.columnType == "tinyint(1)" && s != "0" {
+func truthIfBool(c *sqlgen.Column, s string) string {
+	if c.ColumnType == "tinyint(1)" && s != "0" {
 		return "1"
 	}
 	return s
@@ -134,10 +136,10 @@ func yearText(s string) string {
 
 // floatText applies a limit: a snapshot has the digits that the server prints, which are six for a
 // FLOAT, and D decimals for the size (M,D).
-func (o oracle) floatText(c *column, s string) string {
+func (o oracle) floatText(c *sqlgen.Column, s string) string {
 	f, err := strconv.ParseFloat(s, 64)
 	var m, d int
-	if _, sizeErr := fmt.Sscanf(c.columnType, c.dataType+"(%d,%d)", &m, &d); o.snapshot && sizeErr == nil && err == nil {
+	if _, sizeErr := fmt.Sscanf(c.ColumnType, c.DataType+"(%d,%d)", &m, &d); o.snapshot && sizeErr == nil && err == nil {
 		f, err = strconv.ParseFloat(strconv.FormatFloat(f, 'f', d, 64), 64)
 	}
 	switch {
@@ -145,7 +147,7 @@ func (o oracle) floatText(c *column, s string) string {
 		return "?" + s
 	case f == 0:
 		return "0"
-	case c.dataType == "double" && !o.hasReal:
+	case c.DataType == "double" && !o.hasReal:
 		return strconv.FormatFloat(f, 'g', -1, 64)
 	case o.snapshot:
 		return strconv.FormatFloat(float64(float32(f)), 'e', 5, 64)
@@ -158,11 +160,11 @@ func uuidText(s string) string { return upperHex(bytes.Trim(fromHex(s), "\x00"))
 
 // jsonText applies a limit: SELECT returns a JSON null for an empty value, which the stream
 // publishes as {} or, in a nullable column, as NULL.
-func jsonText(c *column, canonical string) string {
+func jsonText(c *sqlgen.Column, canonical string) string {
 	switch {
-	case !c.nullable && canonical == "{}":
+	case !c.Nullable && canonical == "{}":
 		return "null"
-	case c.nullable && canonical == "null":
+	case c.Nullable && canonical == "null":
 		return null
 	}
 	return canonical
@@ -182,12 +184,12 @@ func labelText(s string) string {
 
 // expectedInstant returns microseconds since 1970. Limit: an invalid date is published as NULL or,
 // in a NOT NULL column, as the default.
-func (o oracle) expectedInstant(c *column, s string) string {
-	for _, text := range []string{s, strings.Trim(c.def.String, "'")} {
+func (o oracle) expectedInstant(c *sqlgen.Column, s string) string {
+	for _, text := range []string{s, strings.Trim(c.Default.String, "'")} {
 		if t, err := time.Parse(time.DateTime, text+" 00:00:00"[:9*min(1, max(0, 11-len(text)))]); err == nil {
 			return strconv.FormatInt(t.UnixMicro(), 10)
 		}
-		if c.nullable {
+		if c.Nullable {
 			return null
 		}
 	}
@@ -220,28 +222,28 @@ func fromBase64(v any) []byte {
 }
 
 // row converts the fields of a record, which must be the table's columns.
-func (o oracle) row(tb *table, fields map[string]any) ([]string, error) {
+func (o oracle) row(tb *sqlgen.Table, fields map[string]any) ([]string, error) {
 	if fields == nil {
 		return nil, nil
 	}
-	if got, want := slices.Sorted(maps.Keys(fields)), slices.Sorted(slices.Values(tb.names())); !slices.Equal(got, want) {
-		return nil, fmt.Errorf("table %v: the record has the fields %q, want %q", tb.key(), got, want)
+	if got, want := slices.Sorted(maps.Keys(fields)), slices.Sorted(slices.Values(tb.Names())); !slices.Equal(got, want) {
+		return nil, fmt.Errorf("table %v: the record has the fields %q, want %q", tb.Key(), got, want)
 	}
-	out := make([]string, len(tb.columns))
+	out := make([]string, len(tb.Columns))
 	for i := range out {
-		switch c := &tb.columns[i]; {
+		switch c := &tb.Columns[i]; {
 		case o.excludes(tb, i):
 			out[i] = excluded
-		case fields[c.name] == nil:
+		case fields[c.Name] == nil:
 			out[i] = null
 		default:
-			out[i] = o.publishedValue(c, fields[c.name])
+			out[i] = o.publishedValue(c, fields[c.Name])
 		}
 	}
 	return out, nil
 }
 
-func (o oracle) publishedValue(c *column, v any) string {
+func (o oracle) publishedValue(c *sqlgen.Column, v any) string {
 	s := fmt.Sprint(v)
 	switch v := v.(type) {
 	case bool:
@@ -253,7 +255,7 @@ func (o oracle) publishedValue(c *column, v any) string {
 	case json.Number:
 		return o.publishedNumber(c, s)
 	}
-	switch c.dataType {
+	switch c.DataType {
 	case "decimal":
 		return s
 	case "bit":
@@ -271,25 +273,25 @@ func (o oracle) publishedValue(c *column, v any) string {
 	case "uuid":
 		return uuidText(strings.ReplaceAll(s, "-", ""))
 	case "binary":
-		if b := fromBase64(s); len(b) == lengthOf(c) {
+		if b := fromBase64(s); len(b) == sqlgen.LengthOf(c) {
 			return withoutZeros(upperHex(b))
 		}
 		return "(wrong length) " + s
 	case "varbinary", "tinyblob", "blob", "mediumblob", "longblob":
 		return upperHex(fromBase64(s))
 	}
-	if c.charset == "ascii" { // SELECT returns "?" for other bytes, which only a generated column can store
+	if c.Charset == "ascii" { // SELECT returns "?" for other bytes, which only a generated column can store
 		s = strings.ReplaceAll(s, "\uFFFD", "?")
 	}
-	if c.dataType == "longtext" {
+	if c.DataType == "longtext" {
 		return longText(c, upperHex([]byte(s)))
 	}
 	return upperHex([]byte(s))
 }
 
-func (o oracle) publishedNumber(c *column, s string) string {
+func (o oracle) publishedNumber(c *sqlgen.Column, s string) string {
 	n, _ := strconv.ParseInt(s, 10, 64) // used only for types that are integers
-	switch c.dataType {
+	switch c.DataType {
 	case "tinyint":
 		return truthIfBool(c, s)
 	case "year":
@@ -299,7 +301,7 @@ func (o oracle) publishedNumber(c *column, s string) string {
 	case "date":
 		return strconv.FormatInt(n*86400e6, 10)
 	case "datetime":
-		if lengthOf(c) <= 3 {
+		if sqlgen.LengthOf(c) <= 3 {
 			return strconv.FormatInt(n*1000, 10)
 		}
 	}
