@@ -62,6 +62,9 @@ func (c *Cluster) Tail(topics ...string) *Tail {
 	return &Tail{cluster: c, topics: topics, next: map[partition]int64{}}
 }
 
+// SetTopics replaces the topics to read. It keeps the offsets of those that were already read.
+func (t *Tail) SetTopics(topics ...string) { t.topics = topics }
+
 // Next is like [Cluster.Read], but omits the records that earlier calls returned.
 func (t *Tail) Next(ctx context.Context) ([]Record, error) {
 	ends, err := t.cluster.awaitStableOffsets(ctx, t.topics)

@@ -32,10 +32,14 @@ func TestRules_ReportViolations(t *testing.T) {
 		"sink/format": {"sink/shape"},
 		"sink/shape":  {"sink/target"},
 		"unlisted":    nil,
+
+		"internal/test/suite/audit/oracle": {"fmt", "internal/test/env/sqlgen"},
+		"internal/test/env/sqlgen":         {"schema"},
 	})
 	want := []string{
 		"cluster (layer cluster) imports connector (layer connector)",
 		"connector imports github.com/hashicorp/raft, which is reserved for [cluster/...]",
+		"internal/test/suite/audit/oracle must be independent of schema",
 		"sink/format depends on sink/target",
 		"unlisted is in no layer",
 	}
@@ -49,7 +53,7 @@ type rules map[string]map[string][]string
 
 func parseRules(t *testing.T, text string) rules {
 	t.Helper()
-	r := rules{"layer": {}, "above": {}, "allow": {}, "only": {}, "never": {}}
+	r := rules{"layer": {}, "above": {}, "allow": {}, "only": {}, "never": {}, "independent": {}}
 	for line := range strings.Lines(strings.ReplaceAll(text, "\n\t", " ")) {
 		f := strings.Fields(line)
 		if len(f) == 0 || f[0] == "#" {
@@ -86,6 +90,11 @@ func (r rules) check(imports map[string][]string) (violations []string) {
 			for subject, forbidden := range r["never"] {
 				if matches(pkg, subject) && matches(dependency, forbidden...) {
 					report("%s depends on %s", pkg, dependency)
+				}
+			}
+			for subject, layers := range r["independent"] {
+				if matches(pkg, subject) && !slices.Contains(append([]string{""}, layers...), r.layerOf(dependency)) {
+					report("%s must be independent of %s", pkg, dependency)
 				}
 			}
 		}

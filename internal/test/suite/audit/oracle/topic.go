@@ -1,0 +1,155 @@
+package oracle
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// Topic holds the records that compaction would keep. The zero value is an empty topic.
+type Topic struct {
+	live   map[slot]*Record
+	starts map[int32]int64 // the first offset of each partition that has not expired
+}
+
+// slot is the unit of compaction.
+type slot struct {
+	partition int32
+	key       string
+}
+
+// Apply adds the next record of its partition.
+func (tp *Topic) Apply(r *Record) {
+	if tp.live == nil {
+		tp.live = map[slot]*Record{}
+	}
+	at := slot{r.Partition, r.keyBytes}
+	if r.after.fields == nil || r.key.fields == nil {
+		delete(tp.live, at)
+	} else {
+		tp.live[at] = r
+	}
+}
+
+// Records returns the last record of each live key, in no particular order.
+func (tp *Topic) Records() []*Record {
+	return slices.DeleteFunc(slices.Collect(maps.Values(tp.live)), tp.isExpired)
+}
+
+// Expire notes that retention has deleted a record, and those before it.
+func (tp *Topic) Expire(r *Record) {
+	if tp.starts == nil {
+		tp.starts = map[int32]int64{}
+	}
+	tp.starts[r.Partition] = r.Offset + 1
+}
+
+// HasExpired reports whether retention has deleted any record.
+func (tp *Topic) HasExpired() bool { return tp.starts != nil }
+
+func (tp *Topic) isExpired(r *Record) bool { return r.Offset < tp.starts[r.Partition] }
+
+// Outcome is the result of comparing one key.
+type Outcome string
+
+// The first three outcomes are not differences.
+const (
+	Right     Outcome = "right"
+	Inexact   Outcome = "inexact" // right, apart from values that the format does not preserve
+	Expired   Outcome = "expired" // retention has deleted the row's last record
+	Missing   Outcome = "missing"
+	Extra     Outcome = "extra"
+	Different Outcome = "different"
+	Duplicate Outcome = "duplicate"
+)
+
+var differences = []Outcome{Missing, Extra, Different, Duplicate}
+
+type result struct {
+	outcome Outcome
+	detail  string
+}
+
+// Comparison is the result of comparing a topic with its table.
+type Comparison struct {
+	table   *Table
+	keys    map[string]result
+	live    int // the keys in the topic
+	expired bool
+}
+
+// Compare compares each key. The result is empty for a table without a key.
+func (tp *Topic) Compare(t *Table) Comparison {
+	c, columns := Comparison{table: t, keys: map[string]result{}, expired: tp.HasExpired()}, t.KeyColumns()
+	if columns == nil {
+		return c
+	}
+	records, expired := map[string][]*Record{}, map[string]bool{}
+	for _, r := range tp.live {
+		key := r.identify(t)
+		if tp.isExpired(r) {
+			expired[key] = true
+			continue
+		}
+		records[key], c.keys[key] = append(records[key], r), result{outcome: Extra}
+		c.live++
+	}
+	for _, row := range t.Rows {
+		switch key := row.Identify(columns); {
+		case len(records[key]) > 1:
+			c.keys[key] = result{outcome: Duplicate}
+		case len(records[key]) == 1:
+			c.keys[key] = compareRow(t, row, records[key][0].after)
+		case expired[key]:
+			c.keys[key] = result{outcome: Expired}
+		default:
+			c.keys[key] = result{outcome: Missing}
+		}
+	}
+	return c
+}
+
+// compareRow ignores the fields of dropped columns.
+func compareRow(t *Table, stored Row, after image) result {
+	if _, ok := after.fields[t.Hidden]; ok {
+		return result{Different, ": it has the hidden column " + t.Hidden}
+	}
+	published, outcome := after.decode(t), Right
+	for _, c := range t.Columns {
+		switch want, got := stored.Quote(c.Name), published.Quote(c.Name); {
+		case c.Name == t.Hidden:
+		case t.Format.Loses(&c, stored):
+			outcome = Inexact
+		case want == got:
+		case t.Format.approximates(&c, stored[c.Name], published[c.Name]):
+			outcome = Inexact
+		default:
+			return result{Different, fmt.Sprintf(": %s %.40s %s is %.80s in the table, and %.80s in the topic", c.Name, c.ColumnType, c.Extra, want, got)}
+		}
+	}
+	return result{outcome: outcome}
+}
+
+// find returns the sorted keys that have one of the outcomes.
+func (c Comparison) find(outcomes ...Outcome) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.keys)), func(key string) bool { return !slices.Contains(outcomes, c.keys[key].outcome) })
+}
+
+// Differs reports whether the topic differs from its table.
+func (c Comparison) Differs() bool { return len(c.find(differences...)) > 0 }
+
+// Len returns the number of compared keys.
+func (c Comparison) Len() int { return len(c.keys) }
+
+func (c Comparison) describe(key string) string {
+	return fmt.Sprintf("key %s is %s%s", key, c.keys[key].outcome, c.keys[key].detail)
+}
+
+// String counts the differences, and describes the first.
+func (c Comparison) String() string {
+	keys := c.find(differences...)
+	if len(keys) == 0 {
+		return "the topic is equal"
+	}
+	return fmt.Sprintf("%d of %d keys differ; %s", len(keys), len(c.keys), c.describe(keys[0]))
+}

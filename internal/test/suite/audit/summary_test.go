@@ -1,0 +1,127 @@
+package audit
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"cdcd/internal/test/env/fetch"
+	"cdcd/internal/test/suite/audit/oracle"
+)
+
+// tally counts what the runs have drawn, compared and found. It is safe for concurrent use.
+type tally struct {
+	mu       sync.Mutex
+	counts   map[string]map[string]int
+	findings map[string][]string // the paths of scenarios, by check and switches
+}
+
+func newTally() *tally {
+	return &tally{counts: map[string]map[string]int{}, findings: map[string][]string{}}
+}
+
+func (y *tally) count(group, name string) { y.add(group, name, 1) }
+
+func (y *tally) add(group, name string, n int) {
+	y.mu.Lock()
+	defer y.mu.Unlock()
+	if y.counts[group] == nil {
+		y.counts[group] = map[string]int{}
+	}
+	y.counts[group][name] += n
+}
+
+func (y *tally) countComparisons(o observation, compared map[string]oracle.Comparison) {
+	for _, t := range o.tables {
+		y.add("keys compared", o.name, compared[t.Name].Len())
+		if compared[t.Name].Differs() {
+			y.count("topics that differed", o.name)
+		}
+	}
+}
+
+// saveFailure writes a file for a failure, and returns its path.
+func saveFailure(t *testing.T, name, text string) string {
+	t.Helper()
+	dir := os.Getenv("CDCD_FAILED")
+	if dir == "" {
+		cache, err := fetch.Dir()
+		must(t, err)
+		dir = filepath.Join(cache, "failed")
+	}
+	path := filepath.Join(dir, "audit-"+name)
+	must(t, os.MkdirAll(dir, 0o755))
+	must(t, os.WriteFile(path, []byte(text), 0o644))
+	return path
+}
+
+// addFinding saves the scenario of a family that has failed. switches would have avoided its last round.
+func (y *tally) addFinding(seed uint64, f *family, switches []string) {
+	t, group := f.run.t, fmt.Sprintf("%s %v", f.finding.Check, switches)
+	f.history.Fails = f.finding.Check
+	text := strings.ReplaceAll(f.finding.Text, "\n", " ")
+	path := saveFailure(t, fmt.Sprintf("%d-%s.txt", seed, f.name), fmt.Sprintf("# %s: %s\n%s", group, text, f.history))
+	saveFailure(t, fmt.Sprintf("%d.log", seed), f.run.connector.node.Log.String())
+	t.Logf("%s: %s\n%s", group, text, path)
+	y.mu.Lock()
+	defer y.mu.Unlock()
+	y.findings[group] = append(y.findings[group], path)
+}
+
+// minimums contains the least traffic for every hundred rounds of a family.
+var minimums = []struct {
+	group, name string
+	count       int
+}{
+	{"steps", "sql", 100},
+	{"records", streaming.name, 100},
+	{"keys compared", streaming.name, 400},
+	{"topics that differed", streaming.name, 4},
+	{"records", automatic.name, 10},
+}
+
+// listShortfalls describes the traffic that is too low for a pass to mean anything.
+func (y *tally) listShortfalls() (texts []string) {
+	rounds := max(y.counts["total"]["family rounds"], 50)
+	for _, m := range minimums {
+		if got, want := y.counts[m.group][m.name], m.count*rounds/100; got < want {
+			texts = append(texts, fmt.Sprintf("%s (%s): got %d, want at least %d", m.group, m.name, got, want))
+		}
+	}
+	return texts
+}
+
+// summarize must follow all runs.
+func (y *tally) summarize(t *testing.T) {
+	t.Helper()
+	for _, group := range slices.Sorted(maps.Keys(y.counts)) {
+		var items []string
+		for _, name := range slices.Sorted(maps.Keys(y.counts[group])) {
+			items = append(items, fmt.Sprintf("%s %d", name, y.counts[group][name]))
+		}
+		t.Logf("%s: %s", group, strings.Join(items, ", "))
+	}
+	for _, text := range y.listShortfalls() {
+		t.Errorf("too little traffic: %s", text)
+	}
+	for _, group := range slices.Sorted(maps.Keys(y.findings)) {
+		t.Errorf("%3d × %s, first in %s", len(y.findings[group]), group, y.findings[group][0])
+	}
+}
+
+func TestTally_RequiresTraffic(t *testing.T) {
+	y := newTally()
+	y.add("total", "family rounds", 100)
+	for i, m := range minimums {
+		y.add(m.group, m.name, m.count-1)
+		if got := y.listShortfalls(); len(got) != len(minimums)-i {
+			t.Errorf("with %d minimums reached, got %q", i, got)
+		}
+		y.count(m.group, m.name)
+	}
+}

@@ -1,0 +1,105 @@
+package workload
+
+import (
+	"maps"
+	"slices"
+
+	"cdcd/internal/test/env/sqlgen"
+	"cdcd/internal/test/suite/audit/oracle"
+	"cdcd/internal/test/suite/audit/scenario"
+)
+
+// trait is a set of things that steps may do to a table.
+type trait int
+
+const (
+	inserts trait = 1 << iota // with row events, like the next two
+	updates
+	deletes
+	addsKeys // without row events, like the next two
+	dropsKeys
+	cascades
+	marks // cdcd may verify the topic afterwards
+	renames
+	swaps     // a copy replaces the table
+	defersKey // the table gets its rows before its key
+)
+
+// effect describes what a proposal does to one table.
+type effect struct {
+	before, after *oracle.Table
+	traits        trait
+	session       session
+	changed       map[string]bool // the columns in which a remaining row gets another value
+}
+
+// touch returns an effect that keeps the definition.
+func touch(t *oracle.Table, traits trait) effect { return effect{before: t, after: t, traits: traits} }
+
+// observe derives an effect from a table's state before and after it.
+func observe(before, after *oracle.Table, traits trait) effect {
+	e, old := effect{before: before, after: after, traits: traits, changed: map[string]bool{}}, map[string]oracle.Row{}
+	if before.KeyColumns() == nil {
+		return e
+	}
+	for _, row := range before.Rows {
+		old[row.Identify(before.KeyColumns())] = row
+	}
+	dropped := maps.Clone(old)
+	for _, row := range after.Rows {
+		key := row.Identify(after.KeyColumns())
+		delete(dropped, key)
+		if old[key] == nil {
+			e.traits |= addsKeys
+			continue
+		}
+		for _, name := range after.Names() {
+			if row.Quote(name) != old[key].Quote(name) {
+				e.changed[name] = true
+			}
+		}
+	}
+	if len(dropped) > 0 {
+		e.traits |= dropsKeys
+	}
+	return e
+}
+
+func (e effect) in(s session) effect {
+	e.session = s
+	return e
+}
+
+// has reports whether the effect has any of the traits.
+func (e effect) has(traits trait) bool { return e.traits&traits != 0 }
+
+// anyColumn reports whether a column matches afterwards.
+func (e effect) anyColumn(match func(c *sqlgen.Column) bool) bool {
+	return slices.ContainsFunc(e.after.Columns, func(c sqlgen.Column) bool { return match(&c) })
+}
+
+// anyKept reports whether a column that exists before and afterwards matches.
+func (e effect) anyKept(match func(old, c *sqlgen.Column) bool) bool {
+	return e.anyColumn(func(c *sqlgen.Column) bool {
+		old := e.before.Column(c.Name)
+		return old != nil && match(old, c)
+	})
+}
+
+func (e effect) inKey(c *sqlgen.Column) bool { return slices.Contains(e.after.KeyColumns(), c.Name) }
+
+// situation is an effect with its circumstances.
+type situation struct {
+	effect
+	scenario.Settings
+
+	topic   *oracle.Topic
+	renamed bool // see Generator
+	repair  string
+}
+
+// rule names the situations that the generator may have to avoid.
+type rule struct {
+	name    string
+	applies func(situation) bool
+}

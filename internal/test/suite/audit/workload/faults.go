@@ -1,0 +1,109 @@
+package workload
+
+import (
+	"slices"
+	"strings"
+
+	"cdcd/internal/test/env/sqlgen"
+	"cdcd/internal/test/suite/audit/oracle"
+	"cdcd/internal/test/suite/audit/scenario"
+)
+
+// faults contains the switches of the product's known faults. The scenario ../testdata/NAME.txt describes each.
+var faults = []rule{
+	{"wider-type", situation.changesEncoding},
+	{"silent-conversion", situation.convertsSilently},
+	{"changed-default", situation.changesReplacedDefault},
+	{"lossy-swap", func(s situation) bool { return s.has(swaps) && s.has(dropsKeys) }},
+	{"placeholder-overwrite", func(s situation) bool { return s.anyColumn(s.omits) }},
+	{"cascaded-key", func(s situation) bool {
+		return s.has(cascades) && s.has(addsKeys) && (s.renamed || s.topic.HasExpired())
+	}},
+	{"virtual-time-zone", func(s situation) bool { return s.TimeZone != "+00:00" && s.anyColumn(s.dependsOnZone) }},
+	{"key-change", situation.changesKey},
+	{"retyped-key", situation.changesKeyType},
+	{"outdated-rewrite", situation.verifiesOutdatedRecords},
+	{"delete-placeholder", situation.deletesWithInvalidPlaceholder},
+	{"renamed-table", func(s situation) bool {
+		return s.has(addsKeys) && !s.has(cascades) && (s.renamed || s.has(renames|swaps)) && s.repair != scenario.Manually
+	}},
+	{"keyless-record", func(s situation) bool { return s.has(defersKey) }},
+}
+
+// Faults returns the names of the known faults.
+func Faults() (names []string) {
+	for _, f := range faults {
+		names = append(names, f.name)
+	}
+	return names
+}
+
+// changesEncoding reports whether equal values get another form, which no schema describes.
+func (s situation) changesEncoding() bool {
+	return s.Format != oracle.Debezium && s.anyKept(func(old, c *sqlgen.Column) bool {
+		return !s.changed[c.Name] && s.Format.Encoding(old) != s.Format.Encoding(c)
+	})
+}
+
+// convertsSilently reports whether values change although the column's new type does not explain that.
+func (s situation) convertsSilently() bool {
+	return s.anyKept(func(old, c *sqlgen.Column) bool {
+		sameType := old.ColumnType == c.ColumnType && old.Charset == c.Charset && old.Nullable == c.Nullable
+		return s.changed[c.Name] && old.DataType == c.DataType &&
+			(sameType || c.IsGenerated() || isKind(c, "date", "datetime", "timestamp") || (isKind(c, "enum", "set") && s.session.isStrict()))
+	})
+}
+
+// changesReplacedDefault reports whether a column loses or changes the default that its records have for NULL.
+func (s situation) changesReplacedDefault() bool {
+	return s.Format != oracle.Init && s.anyKept(func(old, c *sqlgen.Column) bool {
+		return old.Default != c.Default && slices.ContainsFunc(s.before.Rows, func(r oracle.Row) bool { return s.Format.Loses(old, r) })
+	})
+}
+
+// changesKey reports whether DDL or an edit gives rows other key bytes.
+func (s situation) changesKey() bool {
+	return !slices.Equal(s.before.KeyColumns(), s.after.KeyColumns()) || s.anyKept(func(old, c *sqlgen.Column) bool {
+		changesSchema := s.Format == oracle.Debezium && (old.ColumnType != c.ColumnType || old.Default != c.Default)
+		return s.inKey(c) && (changesSchema || s.rewrites(old, c) || (*old != *c && s.has(addsKeys)))
+	})
+}
+
+// changesKeyType reports whether a key column becomes a BIGINT UNSIGNED, which is a decimal for cdcd init, or ceases to be one.
+func (s situation) changesKeyType() bool {
+	isDecimal := func(c *sqlgen.Column) bool {
+		return c.DataType == "bigint" && strings.Contains(c.ColumnType, "unsigned")
+	}
+	return s.Format == oracle.Init && s.anyKept(func(old, c *sqlgen.Column) bool { return s.inKey(c) && isDecimal(old) != isDecimal(c) })
+}
+
+// rewrites reports whether an equal value may get other bytes.
+func (s situation) rewrites(old, c *sqlgen.Column) bool {
+	_, oldScale := oracle.Size(old)
+	_, scale := oracle.Size(c)
+	return s.Format.Encoding(old) != s.Format.Encoding(c) || oldScale != scale
+}
+
+// verifiesOutdatedRecords reports whether a mark may meet right records that predate DDL.
+func (s situation) verifiesOutdatedRecords() bool {
+	if !s.has(marks) || len(s.before.Rows) == 0 || len(s.after.Rows) == 0 || (len(s.changed) > 0 && !s.topic.HasExpired()) {
+		return false
+	}
+	definitions := []*oracle.Table{s.before}
+	for _, r := range s.topic.Records() {
+		definitions = append(definitions, r.Definitions...)
+	}
+	return slices.ContainsFunc(definitions, func(t *oracle.Table) bool {
+		return len(t.Columns) != len(s.after.Columns) || s.anyColumn(func(c *sqlgen.Column) bool {
+			return t.Column(c.Name) == nil || s.rewrites(t.Column(c.Name), c)
+		})
+	})
+}
+
+// deletesWithInvalidPlaceholder reports whether a delete may lack a column whose placeholder does not fit its type.
+func (s situation) deletesWithInvalidPlaceholder() bool {
+	isPartial := s.has(deletes|updates) && s.session.image != "FULL"
+	return (s.has(dropsKeys) || isPartial) && s.anyColumn(func(c *sqlgen.Column) bool {
+		return !s.inKey(c) && (isKind(c, "json", "uuid", "inet4", "inet6") || (isKind(c, "decimal") && !c.Nullable && s.Format == oracle.Init))
+	})
+}

@@ -1,0 +1,179 @@
+package workload
+
+import (
+	"slices"
+	"strings"
+
+	"cdcd/internal/test/env/sqlgen"
+	"cdcd/internal/test/oracle/known"
+	"cdcd/internal/test/suite/audit/oracle"
+	"cdcd/internal/test/suite/audit/scenario"
+)
+
+// Family is a database with related tables, and their topics.
+type Family interface {
+	// Run runs steps, and adds them to the scenario.
+	Run(steps ...scenario.Step)
+	// Rehearse runs SQL in a database that has only a copy of t, and returns the tables of that database. It
+	// returns nil if a statement fails.
+	Rehearse(t *oracle.Table, steps []scenario.Step) []*oracle.Table
+	// Tables returns the current tables.
+	Tables() []*oracle.Table
+	// Topic returns a table's topic as of the previous round.
+	Topic(table string) *oracle.Topic
+	// ShowCreate returns the result of SHOW CREATE TABLE.
+	ShowCreate(table string) string
+}
+
+// Generator draws the steps of one family from its own random stream.
+type Generator struct {
+	*sqlgen.Generator
+
+	// Reached lists the known faults whose switches would have avoided a step of the last round.
+	Reached []string
+
+	family   Family
+	settings scenario.Settings
+	switches known.Switches
+	count    func(group, name string)
+	round    Round
+
+	link     link
+	excluded bool // the family is not in the table list
+	renamed  bool // a table has had another name
+	serial   int
+}
+
+// New returns a generator that calls count for everything that it draws or avoids.
+func New(seed uint64, f Family, s scenario.Settings, switches known.Switches, count func(group, name string)) *Generator {
+	maria := strings.HasPrefix(string(s.Server), "MariaDB")
+	return &Generator{Generator: sqlgen.New(seed, maria), family: f, settings: s, switches: switches, count: count}
+}
+
+// move returns nil if it does not apply to the table.
+type move struct {
+	name    string
+	weight  int
+	propose func(*Generator, *oracle.Table) *proposal
+}
+
+var moves = []move{
+	{"random ALTER", 24, (*Generator).alter},
+	{"migration", 30, (*Generator).migrate},
+	{"pt-online-schema-change", 4, (*Generator).alterWithPercona},
+	{"gh-ost's statements", 14, (*Generator).alterLikeGhost},
+	{"partial row image", 6, (*Generator).writePartialImage},
+	{"cascade", 24, (*Generator).changeParent},
+	{"TRUNCATE", 3, (*Generator).truncate},
+	{"rename", 4, (*Generator).rename},
+	{"dump reload", 3, (*Generator).reloadDump},
+	{"expiry", 6, (*Generator).expire},
+	{"snapshot", 3, (*Generator).snapshot},
+	{"column list edit", 10, (*Generator).editColumnList},
+	{"table list edit", 4, (*Generator).editTableList},
+	{"key edit", 2, (*Generator).editKey},
+}
+
+// proposal is a series of steps that run together or not at all.
+type proposal struct {
+	steps   []scenario.Step
+	effects []effect
+}
+
+func propose(e effect, steps ...scenario.Step) *proposal { return &proposal{steps, []effect{e}} }
+
+// Play runs the family's steps of one round: ordinary writes, and then one move.
+func (g *Generator) Play(r Round) {
+	g.round, g.Reached = r, nil
+	if len(g.family.Tables()) == 0 {
+		g.createTables()
+		return
+	}
+	for _, t := range g.family.Tables() {
+		for range g.Rand.IntN(3) {
+			g.offer("write", g.write(t, "FULL"))
+		}
+	}
+	if g.excluded {
+		g.offer("table list edit", g.editTableList(nil))
+		return
+	}
+	const attempts = 6
+	for range attempts {
+		m, tables := g.drawMove(), g.family.Tables()
+		if len(tables) == 0 || g.offer(m.name, m.propose(g, sqlgen.Pick(g.Generator, tables...))) {
+			return
+		}
+	}
+}
+
+func (g *Generator) drawMove() move {
+	var weighted []move
+	for _, m := range moves {
+		weighted = append(weighted, slices.Repeat([]move{m}, m.weight)...)
+	}
+	return sqlgen.Pick(g.Generator, weighted...)
+}
+
+// offer runs a proposal unless it is nil or must be avoided, and reports whether it has run.
+func (g *Generator) offer(name string, p *proposal) bool {
+	if p == nil {
+		return false
+	}
+	if reached := g.match(limits, p); reached != nil {
+		g.count("limits avoided", reached[0])
+		return false
+	}
+	reached := g.match(faults, p)
+	if i := slices.IndexFunc(reached, func(fault string) bool { return g.switches[fault] }); i >= 0 {
+		g.count("known faults avoided", reached[i])
+		return false
+	}
+	g.count("moves", name)
+	g.Reached = slices.Compact(slices.Sorted(slices.Values(append(g.Reached, reached...))))
+	g.family.Run(p.steps...)
+	g.renamed = g.renamed || slices.ContainsFunc(p.effects, func(e effect) bool { return e.has(renames | swaps) })
+	if step := p.steps[0]; step.Verb == scenario.Capture {
+		g.excluded = step.Text == "false"
+	}
+	return true
+}
+
+// match returns the names of the rules that apply to any effect.
+func (g *Generator) match(rules []rule, p *proposal) (names []string) {
+	for _, e := range p.effects {
+		s := situation{e, g.settings, g.family.Topic(e.before.Name), g.renamed, g.round.Repair}
+		for _, r := range rules {
+			if r.applies(s) {
+				names = append(names, r.name)
+			}
+		}
+	}
+	return names
+}
+
+func (g *Generator) of(list ...string) string { return sqlgen.Pick(g.Generator, list...) }
+
+var timeZones = []string{"+00:00", "+00:00", "+09:00", "-11:30"}
+
+// session holds the variables of a client.
+type session struct{ mode, zone, image string }
+
+func (g *Generator) drawSession() session {
+	return session{g.of("STRICT_ALL_TABLES", "STRICT_TRANS_TABLES", "TRADITIONAL", "", "", "ALLOW_INVALID_DATES"), g.of(timeZones...), "FULL"}
+}
+
+func (g *Generator) defaultSession() session { return session{"", g.settings.TimeZone, "FULL"} }
+
+func (s session) isStrict() bool {
+	return strings.Contains(s.mode, "STRICT") || s.mode == "TRADITIONAL"
+}
+
+// run returns the steps that run statements in the session.
+func (s session) run(statements ...string) []scenario.Step {
+	steps := []scenario.Step{scenario.Session.With("sql_mode='" + s.mode + "', time_zone='" + s.zone + "', binlog_row_image=" + s.image)}
+	for _, text := range statements {
+		steps = append(steps, scenario.SQL.With(text))
+	}
+	return steps
+}

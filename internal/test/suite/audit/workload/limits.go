@@ -1,0 +1,71 @@
+package workload
+
+import (
+	"slices"
+	"strings"
+
+	"cdcd/internal/test/env/mysqltest"
+	"cdcd/internal/test/env/sqlgen"
+	"cdcd/internal/test/suite/audit/oracle"
+)
+
+// limits contains the situations for which the manual makes no promise. They are always avoided.
+var limits = []rule{
+	{"a repair needs InnoDB", func(s situation) bool { return s.after.Engine != "InnoDB" }},
+	{"a row image lacks a required column", situation.omitsRequiredColumn},
+	{"the key does not identify a row", situation.hasInexactKey},
+	{"the server damages labels", situation.convertsLabels},
+	{"a virtual column is logged in the writer's time zone", func(s situation) bool {
+		return s.has(inserts|updates) && s.session.zone != s.TimeZone && s.anyColumn(s.dependsOnZone)
+	}},
+}
+
+// omits reports whether the new image of a row may lack the column.
+func (s situation) omits(c *sqlgen.Column) bool {
+	switch {
+	case !s.has(updates | inserts), s.inKey(c) && s.after.CustomKey == nil:
+		return false
+	case c.IsGenerated():
+		return s.session.image != "FULL" || (s.has(updates) && s.Server == mysqltest.MariaDB118)
+	case s.has(inserts): // they name every column
+		return false
+	}
+	isBlob := !sqlgen.Keyable(c.DataType) || strings.HasSuffix(c.DataType, "blob") || strings.HasSuffix(c.DataType, "text")
+	return s.session.image == "MINIMAL" || (s.session.image == "NOBLOB" && isBlob)
+}
+
+// omitsRequiredColumn describes the stops of "Row images that lack columns" in docs/reference/differences.md.
+func (s situation) omitsRequiredColumn() bool {
+	if s.has(deletes|updates) && s.session.image != "FULL" && s.after.CustomKey != nil {
+		return true
+	}
+	return s.anyColumn(func(c *sqlgen.Column) bool { return s.omits(c) && !c.Nullable && !isKind(c, "text", "json", "bytes") })
+}
+
+// hasInexactKey describes "Keys in snapshots" in docs/guides/snapshots.md, and custom keys that cannot work.
+func (s situation) hasInexactKey() bool {
+	return slices.ContainsFunc(s.after.KeyColumns(), func(name string) bool {
+		c := s.after.Column(name)
+		if c == nil || c.IsGenerated() || !sqlgen.Keyable(c.DataType) {
+			return true
+		}
+		isInexact := isKind(c, "timestamp", "year", "uuid", "float", "double") || c.ColumnType == "tinyint(1)"
+		return s.Format != oracle.Init && (isInexact || slices.ContainsFunc(s.after.Rows, func(r oracle.Row) bool { return s.Format.Loses(c, r) }))
+	})
+}
+
+// convertsLabels reports whether the server may read the bytes of ENUM or SET labels in another character set.
+func (s situation) convertsLabels() bool {
+	return s.anyKept(func(old, c *sqlgen.Column) bool {
+		return isKind(old, "enum", "set") && old.DataType == c.DataType && old.Charset != c.Charset && old.HasFragileLabels()
+	})
+}
+
+// dependsOnZone reports whether a virtual column is computed from a TIMESTAMP.
+func (s situation) dependsOnZone(c *sqlgen.Column) bool {
+	return strings.Contains(c.Extra, "VIRTUAL") && s.anyColumn(func(input *sqlgen.Column) bool {
+		return input.DataType == "timestamp" && strings.Contains(c.Expression, quoteColumn(*input))
+	})
+}
+
+func isKind(c *sqlgen.Column, kinds ...string) bool { return slices.Contains(kinds, oracle.Kind(c)) }
