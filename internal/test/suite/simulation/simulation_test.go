@@ -23,6 +23,8 @@ const defaultRuns = 120 // about 10 seconds on one core
 // TestSimulation runs the scenarios of consecutive seeds. See docs/internals/simulation.md.
 func TestSimulation(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(800))
+	// Some garbage survives one collection, so that percentage alone would raise each goal above the last.
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(int64(runtime.GOMAXPROCS(0)) * 256 << 20))
 	seeds, switches := chooseSeeds(t), known.Load(t, knownFaults()...)
 	maxFailures := int64(daemontest.Setting(t, "CDCD_FAILURES", 1))
 	var (
