@@ -39,6 +39,9 @@ func startBroker(ctx context.Context, network *network, id int, topics map[strin
 	}
 	b.cluster = must(kfake.NewCluster(kfake.Ports(network.kafkaPorts...), kfake.ListenFn(listen), kfake.ClusterID(fmt.Sprint("kafka", id)),
 		kfake.DefaultNumPartitions(network.partitions), kfake.BrokerConfigs(map[string]string{"log.retention.ms": "-1"})))
+	if n := len(network.kafkaPorts); n > 1 {
+		b.spreadLeaders(int32(n))
+	}
 	b.client = must(kgo.NewClient(kgo.SeedBrokers(kafkaAddress), kgo.Dialer(network.Host().Dial), kgo.DisableClientMetrics(),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.DisableIdempotentWrite()))
 	var records []*kgo.Record
@@ -85,6 +88,22 @@ func (b *broker) fetch(ctx context.Context, topic string, p *kfake.PartitionInfo
 
 func (b *broker) describe(ctx context.Context) *kmsg.MetadataResponse {
 	return must(kmsg.NewPtrMetadataRequest().RequestWith(ctx, b.client.SeedBrokers()[0]))
+}
+
+// spreadLeaders replaces kfake's random choice of a topic's first leaders before a client sees it, so that runs repeat.
+func (b *broker) spreadLeaders(brokers int32) {
+	spread := map[[16]byte]bool{} // by topic ID
+	b.cluster.ControlKey(kmsg.Metadata.Int16(), func(request kmsg.Request) (kmsg.Response, error, bool) {
+		for _, t := range request.(*kmsg.MetadataRequest).Topics {
+			if info := b.cluster.TopicInfo(*t.Topic); info != nil && !spread[info.TopicID] {
+				spread[info.TopicID] = true
+				for _, p := range b.cluster.PartitionInfos(info.Topic) {
+					_ = b.cluster.MoveTopicPartition(info.Topic, p.Partition, (int32(len(info.Topic))+p.Partition)%brokers) // a step may delete the topic
+				}
+			}
+		}
+		return nil, nil, false
+	})
 }
 
 // moveLeaders passes the partitions of some brokers to the next one.
