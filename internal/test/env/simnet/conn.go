@@ -58,9 +58,9 @@ func (c *conn) fail(err error) {
 	c.out.update(func() { c.out.writer.err = err })
 }
 
-func (c *conn) setDelay(d time.Duration) {
-	c.in.update(func() { c.in.delay = d })
-	c.out.update(func() { c.out.delay = d })
+func (c *conn) setLink(l Link) {
+	c.in.update(func() { c.in.link = l })
+	c.out.update(func() { c.out.link = l })
 }
 
 func (c *conn) SetDeadline(t time.Time) error {

@@ -12,6 +12,7 @@ import (
 type Link struct {
 	Down  bool          // connections are refused
 	Delay time.Duration // the time that data takes in each direction
+	Gap   time.Duration // if set, each write arrives in small packets with this interval
 	// Target is the address that new connections reach instead, as after a change in DNS.
 	Target string
 }
@@ -74,7 +75,7 @@ func (h *Host) open(address string) (l *listener, client, server *conn) {
 		return nil, nil, nil
 	}
 	client, server = newConnPair(l.address)
-	client.setDelay(link.Delay)
+	client.setLink(link)
 	client.onClose = func() {
 		h.mu.Lock()
 		defer h.mu.Unlock()
@@ -96,7 +97,7 @@ func (h *Host) SetLink(address string, link Link) {
 		if dialed != address {
 			continue
 		}
-		c.setDelay(link.Delay)
+		c.setLink(link)
 		if cut {
 			c.cut()
 		}

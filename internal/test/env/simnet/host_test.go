@@ -2,6 +2,7 @@ package simnet
 
 import (
 	"io"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -31,6 +32,18 @@ func TestSetLink_DownAffectsOneAddress(t *testing.T) {
 		f.expectError(tryWrite(other), nil)
 		f.host.SetLink(primary, Link{})
 		f.connect(f.host, primary)
+	})
+}
+
+func TestSetLink_GapSplitsWrite(t *testing.T) {
+	runInBubble(t, func(f *fixture) {
+		packet := strings.Repeat("x", packetSize)
+		f.host.SetLink(primary, Link{Gap: time.Second})
+		f.send(f.server, packet+"rest")
+		f.expectData(f.client, packet)
+		f.expectElapsed(0)
+		f.expectData(f.client, "rest")
+		f.expectElapsed(time.Second)
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"os"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -12,17 +13,20 @@ import (
 // window is the number of unread bytes at which a write blocks.
 const window = 256 << 10
 
+// packetSize is the number of bytes between two gaps of a link.
+const packetSize = 256
+
 // pipe is one direction of a connection.
 type pipe struct {
 	mu             sync.Mutex
 	changed        sync.Cond
 	segments       []segment
 	buffered       int
-	delay          time.Duration
+	link           Link
 	reader, writer endpoint
 }
 
-// segment is the unread data of one write.
+// segment is the unread data of one write or packet.
 type segment struct {
 	data    []byte
 	arrival time.Time
@@ -109,11 +113,23 @@ func (p *pipe) write(b []byte) (int, error) {
 			return 0, syscall.EPIPE
 		}
 		if p.buffered < window {
-			p.segments = append(p.segments, segment{bytes.Clone(b), time.Now().Add(p.delay)})
+			p.enqueue(bytes.Clone(b))
 			p.buffered += len(b)
 			p.changed.Broadcast()
 			return len(b), nil
 		}
 		p.waitUntil(p.writer.deadline)
+	}
+}
+
+func (p *pipe) enqueue(data []byte) {
+	arrival := time.Now().Add(p.link.Delay)
+	if p.link.Gap == 0 {
+		p.segments = append(p.segments, segment{data, arrival})
+		return
+	}
+	for packet := range slices.Chunk(data, packetSize) {
+		p.segments = append(p.segments, segment{packet, arrival})
+		arrival = arrival.Add(p.link.Gap)
 	}
 }

@@ -7,13 +7,14 @@ import (
 	"slices"
 	"time"
 
+	"cdcd/internal/test/env/simnet"
 	"cdcd/internal/test/env/virtual"
 )
 
 // maxTraffic limits the numbers in the arguments of traffic.
 const maxTraffic = 10000
 
-// trafficActions are the writes of the strict profile.
+// trafficActions are drawn only in the strict profile.
 func trafficActions() []action {
 	burst := []argument{numberBelow(maxTraffic), durationUpTo(time.Second), numberBelow(maxTraffic)} // changes, length and seed
 	return []action{
@@ -21,6 +22,10 @@ func trafficActions() []action {
 		{name: "traffic", args: burst, needs: settings.isStrict, run: func(w *world, args arguments) {
 			awaitStream(w)
 			startTraffic(w, args, false)
+		}},
+		// Transactions arrive in parts, so that the next fault can fall inside one.
+		{name: "trickle", args: []argument{durationUpTo(200 * time.Millisecond)}, then: []string{"cut", "cut", "crash", "wait"}, run: func(w *world, args arguments) {
+			w.network.disturb("database", simnet.Link{Gap: args.duration(0)}, time.Second)
 		}},
 		{name: "harmless-ddl", args: []argument{anyTable(), oneOf("add-column", "move-column", "index")}, run: inApplication(alterHarmlessly)},
 	}

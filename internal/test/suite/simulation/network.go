@@ -52,7 +52,7 @@ func (n *network) update(change func()) {
 	change()
 	apply := func(address, target string, fault simnet.Link) {
 		for _, h := range n.hosts {
-			h.SetLink(address, simnet.Link{Down: fault.Down, Delay: n.latency + fault.Delay, Target: target})
+			h.SetLink(address, simnet.Link{Down: fault.Down, Delay: n.latency + fault.Delay, Gap: fault.Gap, Target: target})
 		}
 	}
 	for address, target := range map[string]string{aliasAddress: n.alias, serverAddress(0): serverAddress(0), serverAddress(1): serverAddress(1)} {

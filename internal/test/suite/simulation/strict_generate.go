@@ -26,7 +26,7 @@ func strictValues() map[string][]string {
 func strictFaults() []string {
 	return []string{
 		"crash", "crash", "crash", "hand-over", "hand-over", "lose-quorum", "pause", "stop", "resume",
-		"cut", "cut", "outage", "slow", "hold", "hold",
+		"cut", "cut", "outage", "slow", "hold", "hold", "trickle", "trickle",
 		"produce-error", "produce-error", "produce-error", "coordinator-error", "coordinator-error", "lookup-error",
 		"move-leaders", "move-coordinator", "restart-broker",
 		"switchover", "repoint", "rotate", "harmless-ddl", "harmless-ddl",
@@ -71,7 +71,8 @@ func drawFaults(r *rand.Rand, faults []action, period time.Duration) (steps []st
 		a := pick(r, faults...)
 		steps = append(steps, step{drawWait(), a.name, drawArguments(r, a, nil)})
 		if a.then != nil {
-			steps = append(steps, step{wait: drawWait(), action: pick(r, a.then...)})
+			a, _ = findAction(pick(r, a.then...))
+			steps = append(steps, step{drawWait(), a.name, drawArguments(r, a, nil)})
 		}
 	}
 	return steps
