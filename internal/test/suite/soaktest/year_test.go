@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cdcd/internal/test/env/daemontest"
+	"cdcd/internal/test/env/wait"
 )
 
 // year ages a cluster. The first node never restarts, so that it shows leaks.
@@ -47,9 +48,6 @@ func (y *year) compareMedians() {
 		values := y.series[cost]
 		y.t.Logf("%-28s %.2f", cost, values)
 		spring, end := median(values[2:5]), median(values[9:])
-		if cost == archiveSize {
-			spring, end = slices.Max(values[:5]), slices.Min(values[9:])
-		}
 		if cost != startTime && end > 1.2*spring {
 			y.t.Errorf("%s grew from %.2f to %.2f", cost, spring, end)
 		}
@@ -110,9 +108,16 @@ func (y *year) failOver() {
 	y.moveTo(y.Nodes[0])
 }
 
-// archiveSize varies with the time since the last deletion. Without retention, it would double from the
-// fifth month to the tenth.
-const archiveSize = "archive, KB"
+// measureArchive returns the megabytes that retention leaves of an idle archive.
+func (y *year) measureArchive() (size float64) {
+	const quiet = 3 * time.Second // exceeds the retention and the interval of its checks
+	y.sync()                      // the newest segment never expires, so it gets the same content each time
+	y.Until(time.Minute, "the archive's size is steady", func() bool {
+		size = measureDirectory(y.archive)
+		return !wait.Within(quiet, func() bool { return measureDirectory(y.archive) != size })
+	})
+	return size
+}
 
 // startTime is only printed. The allocations of a start measure its work on a busy machine too.
 const startTime = "start of the connector, s"
@@ -122,7 +127,7 @@ func (y *year) restartAndMeasure() {
 	y.record("heap goal, MB", y.metric(n.Daemon, heapGoal)/megabyte)
 	y.record("goroutines", y.metric(n.Daemon, "go_goroutines"))
 	y.record("data directory, MB", measureDirectory(filepath.Join(n.Dir, "data")))
-	y.record(archiveSize, 1000*measureDirectory(y.archive))
+	y.record("archive, KB", 1000*y.measureArchive())
 	y.record("state topic, MB", float64(y.measureState())/megabyte)
 
 	countStarts := func() int { return strings.Count(n.Log.String(), "streaming") }
