@@ -46,7 +46,6 @@ func compareBackends(t *testing.T, s scenario, servers backend) {
 	t.Helper()
 	const attempts = 10
 	s.settings = must(s.settings.with("visibility=0s")) // a real server has no such setting
-	s.settings = must(s.settings.with("brokers=1"))     // several would get random partitions
 	want := runWatched(t, s, servers)
 	if len(want.violations) > 0 {
 		t.Fatalf("the scenario fails on the real server:\n%s\n%s", s, describe(want))
