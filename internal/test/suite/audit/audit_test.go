@@ -92,7 +92,9 @@ func (a *audit) runSeed(t *testing.T, seed uint64) {
 		defer func() { // also after a fatal error
 			for _, f := range r.families {
 				if f.finding != nil {
-					a.tally.addFinding(seed, f, generators[f].Reached)
+					a.tally.addFinding(seed, f, generators[f].Suspects(f.finding.Check))
+				} else if t.Failed() {
+					t.Logf("the error may concern %s", saveScenario(seed, f, "The run has ended with an error."))
 				}
 			}
 		}()

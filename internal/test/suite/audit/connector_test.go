@@ -109,6 +109,7 @@ type verifications struct {
 	Outputs []struct {
 		Output                 output
 		Outcome, Reason, Error string
+		Time, Next             time.Time
 		Queued                 bool
 		Wait                   any
 	}
@@ -157,14 +158,17 @@ func (c *connector) awaitFirstRepair() {
 	})
 }
 
-// awaitRepairs waits until no verification runs or is planned, apart from the retries of failed ones. The
-// checks report what a timeout leaves undone.
+// awaitRepairs waits until no verification runs or is planned, apart from those after an output's first
+// retry. The checks report what a timeout leaves undone.
 func (c *connector) awaitRepairs() {
+	const firstRetry = 12 * time.Second // at most
+	began := time.Now()
 	wait.Within(wait.Timeout, func() bool {
 		var runs verifications
 		idle := c.call(http.MethodGet, "/verifications", "", &runs) && runs.Running == nil
 		for _, v := range runs.Outputs {
-			idle = idle && (!v.Queued || v.Error != "")
+			hasRun := v.Error != "" || v.Time.After(began)
+			idle = idle && (!v.Queued || (hasRun && v.Next.After(time.Now().Add(firstRetry))))
 		}
 		return idle
 	})
@@ -177,8 +181,14 @@ func (c *connector) runCommand(command string) {
 	if args[0] == "verify" || args[1] == "approve" {
 		args = append(args, "--yes")
 	}
-	out, err := c.node.Command(args...)
-	_, _ = fmt.Fprintf(&c.node.Log, "$ %s: %v\n%s", command, err, out)
+	for range 2 {
+		out, err := c.node.Command(args...)
+		_, _ = fmt.Fprintf(&c.node.Log, "$ %s: %v\n%s", command, err, out)
+		// The daemon's own verification can overlap the command, which then asks for a second run.
+		if !strings.Contains(out, "marked again after the verification began") {
+			return
+		}
+	}
 }
 
 // splitWords splits a command as a shell does, if it uses only single quotes and backslashes.

@@ -71,13 +71,13 @@ func (r *run) playRound(round workload.Round) {
 	if r.snapshots != nil {
 		r.connector.runCommand("cdcd snapshot " + r.connector.name + " " + strings.Join(r.snapshots, " "))
 	}
-	commands := r.check(streaming)
-	if len(commands) > 0 && r.repair != scenario.Manually {
+	marked := r.check(streaming)
+	if marked && r.repair != scenario.Manually {
 		r.repairAutomatically()
-		commands = r.check(automatic)
+		marked = r.check(automatic)
 	}
-	if len(commands) > 0 {
-		r.runRemedies(commands)
+	if marked {
+		r.runRemedies()
 		r.check(remedies)
 	}
 	r.repair, r.snapshots = "", nil
@@ -149,16 +149,22 @@ func (r *run) repairAutomatically() {
 	r.connector.awaitRepairs()
 }
 
-// runRemedies runs the commands, and any new ones that cdcd prints after an approved repair.
-func (r *run) runRemedies(commands []string) {
-	r.catchUp()
-	for i := 0; i < len(commands); i++ {
-		words := strings.Fields(commands[i])
-		r.tally.count("remedies", strings.Join(words[:slices.Index(words, r.connector.name)], " "))
-		r.connector.runCommand(commands[i])
-		if slices.Contains(words, "approve") {
-			r.connector.awaitRepairs()
-			commands = append(commands, slices.DeleteFunc(r.check(automatic), func(c string) bool { return slices.Contains(commands, c) })...)
+// runRemedies runs each printed command once, including those that appear only after another one.
+func (r *run) runRemedies() {
+	for done := map[string]bool{}; ; {
+		r.catchUp()
+		commands := slices.DeleteFunc(r.listRemedies(r.connector.readReports()), func(c string) bool { return done[c] })
+		if len(commands) == 0 {
+			return
+		}
+		for _, command := range commands {
+			verb, _, _ := strings.Cut(command, " "+r.connector.name)
+			r.tally.count("remedies", verb)
+			r.connector.runCommand(command)
+			done[command] = true
+			if strings.HasSuffix(verb, "approve") {
+				r.connector.awaitRepairs()
+			}
 		}
 	}
 }
@@ -176,8 +182,8 @@ func (r *run) listRemedies(reports map[tableID]oracle.Report) []string {
 	return slices.Sorted(maps.Keys(commands))
 }
 
-// check checks all families, and returns the remedies that cdcd prints.
-func (r *run) check(p phase) (commands []string) {
+// check checks all families, and reports whether cdcd prints a remedy.
+func (r *run) check(p phase) (marked bool) {
 	r.catchUp()
 	// The reports come first, because a repair commits its records before it clears a mark.
 	reports, records := r.connector.readReports(), r.topics.read(r.settings.Format)
@@ -191,5 +197,5 @@ func (r *run) check(p phase) (commands []string) {
 		f.checkTopics(o)
 		r.tally.countComparisons(o, f.compared)
 	}
-	return r.listRemedies(reports)
+	return len(r.listRemedies(reports)) > 0
 }

@@ -18,7 +18,7 @@ import (
 type tally struct {
 	mu       sync.Mutex
 	counts   map[string]map[string]int
-	findings map[string][]string // the paths of scenarios, by check and switches
+	findings map[string][]string // the paths of scenarios, by check and suspects
 }
 
 func newTally() *tally {
@@ -60,14 +60,18 @@ func saveFailure(t *testing.T, name, text string) string {
 	return path
 }
 
-// addFinding saves the scenario of a family that has failed. switches would have avoided its last round.
-func (y *tally) addFinding(seed uint64, f *family, switches []string) {
-	t, group := f.run.t, fmt.Sprintf("%s %v", f.finding.Check, switches)
+// saveScenario saves a family's steps and the node's log. It returns the path of the former.
+func saveScenario(seed uint64, f *family, comment string) string {
+	saveFailure(f.run.t, fmt.Sprintf("%d.log", seed), f.run.connector.node.Log.String())
+	return saveFailure(f.run.t, fmt.Sprintf("%d-%s.txt", seed, f.name), fmt.Sprintf("# %s\n%s", strings.ReplaceAll(comment, "\n", " "), f.history))
+}
+
+// addFinding saves and logs the finding of a family.
+func (y *tally) addFinding(seed uint64, f *family, suspects []string) {
 	f.history.Fails = f.finding.Check
-	text := strings.ReplaceAll(f.finding.Text, "\n", " ")
-	path := saveFailure(t, fmt.Sprintf("%d-%s.txt", seed, f.name), fmt.Sprintf("# %s: %s\n%s", group, text, f.history))
-	saveFailure(t, fmt.Sprintf("%d.log", seed), f.run.connector.node.Log.String())
-	t.Logf("%s: %s\n%s", group, text, path)
+	group := fmt.Sprintf("%s %v", f.finding.Check, suspects)
+	path := saveScenario(seed, f, group+": "+f.finding.Text)
+	f.run.t.Logf("%s: %s\n%s", group, f.finding.Text, path)
 	y.mu.Lock()
 	defer y.mu.Unlock()
 	y.findings[group] = append(y.findings[group], path)

@@ -115,16 +115,20 @@ func CheckHidden(r *Record, tables []*Table) *Finding {
 
 const placeholder = "__debezium_unavailable_value"
 
-// CheckValues requires that each field parses as its column in one of the record's definitions. If partial is true,
-// the binlog may have omitted columns, which then have the documented placeholder.
-func CheckValues(r *Record, partial bool) *Finding {
-	for _, im := range []image{r.key, r.before, r.after} {
+// CheckValues requires that each field parses as its column in one of the record's definitions. A streamed
+// record may have the documented placeholder for a column that the binlog omits.
+func CheckValues(r *Record, streamed bool) *Finding {
+	images := []image{r.before, r.after}
+	if streamed { // a repair reuses the keys of older definitions
+		images = append(images, r.key)
+	}
+	for _, im := range images {
 		for _, name := range im.names() {
 			v := im.fields[name]
 			parses := func(t *Table) bool { _, ok := im.decodeField(t, name); return ok }
 			switch {
 			case v == nil, len(r.Definitions) == 0: // a helper table is gone before the audit sees it
-			case partial && (v == placeholder || v == base64.StdEncoding.EncodeToString([]byte(placeholder))):
+			case streamed && (v == placeholder || v == base64.StdEncoding.EncodeToString([]byte(placeholder))):
 			case !slices.ContainsFunc(r.Definitions, parses):
 				return InvalidValue.Failf("offset %d has %#.80v for %s", r.Offset, v, describeColumn(r.Definitions[0], name))
 			}

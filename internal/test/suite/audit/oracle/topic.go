@@ -80,7 +80,7 @@ type Comparison struct {
 
 // Compare compares each key. The result is empty for a table without a key.
 func (tp *Topic) Compare(t *Table) Comparison {
-	c, columns := Comparison{table: t, keys: map[string]result{}, expired: tp.HasExpired()}, t.KeyColumns()
+	c, columns := Comparison{table: t, keys: map[string]result{}, expired: tp.HasExpired()}, tp.chooseKey(t)
 	if columns == nil {
 		return c
 	}
@@ -109,6 +109,15 @@ func (tp *Topic) Compare(t *Table) Comparison {
 	return c
 }
 
+// chooseKey returns the key columns. An edit of them changes nothing for consumers until a record has the new key.
+func (tp *Topic) chooseKey(t *Table) []string {
+	records := slices.Collect(maps.Values(tp.live))
+	if t.CustomKey == nil || len(records) == 0 || slices.ContainsFunc(records, func(r *Record) bool { return len(r.key.fields) == len(t.CustomKey) }) {
+		return t.KeyColumns()
+	}
+	return records[0].key.names()
+}
+
 // compareRow ignores the fields of dropped columns.
 func compareRow(t *Table, stored Row, after image) result {
 	if _, ok := after.fields[t.Hidden]; ok {
@@ -122,6 +131,8 @@ func compareRow(t *Table, stored Row, after image) result {
 			outcome = Inexact
 		case want == got:
 		case t.Format.approximates(&c, stored[c.Name], published[c.Name]):
+			outcome = Inexact
+		case want == image{fields: after.fields}.decode(t).Quote(c.Name): // only the schema is old, as for day 0 and millisecond 0
 			outcome = Inexact
 		default:
 			return result{Different, fmt.Sprintf(": %s %.40s %s is %.80s in the table, and %.80s in the topic", c.Name, c.ColumnType, c.Extra, want, got)}

@@ -25,6 +25,14 @@ func (g *Generator) rehearse(t *oracle.Table, s session, steps []scenario.Step, 
 		}
 		p.effects = append(p.effects, e.in(s))
 	}
+	return g.addChildren(p, t)
+}
+
+// addChildren adds the marks that DDL on a parent can cause if cdcd cannot read the foreign keys in time.
+func (g *Generator) addChildren(p *proposal, t *oracle.Table) *proposal {
+	for _, child := range g.listDescendants(t) {
+		p.effects = append(p.effects, touch(child, marks))
+	}
 	return p
 }
 
@@ -56,7 +64,7 @@ func (g *Generator) migrate(t *oracle.Table) *proposal { return g.alterInPlace(t
 
 func (g *Generator) alterInPlace(t *oracle.Table, clause string) *proposal {
 	s, traits := g.drawSession(), marks
-	if onlyAddsOrDrops.MatchString(clause) {
+	if onlyAddsOrDrops.MatchString(clause) && (generationOf(t) == 0 || !g.renamed) { // after a swap, a restart can mark the children
 		traits = 0
 	}
 	return g.rehearse(t, s, s.run("ALTER TABLE "+sqlgen.Quote(t.Name)+" "+clause), traits)
@@ -90,9 +98,10 @@ func (g *Generator) alterWithPercona(t *oracle.Table) *proposal {
 	s := g.defaultSession()
 	s.mode = "NO_AUTO_VALUE_ON_ZERO"
 	clause, p := g.drawCopy(t, s)
-	if p != nil {
-		p.steps = []scenario.Step{scenario.Percona.With(t.Name, clause)}
+	if p == nil || (g.link.isParent(t) && p.effects[0].orphansChildren()) { // the tool would fail halfway
+		return nil
 	}
+	p.steps = []scenario.Step{scenario.Percona.With(t.Name, clause)}
 	return p
 }
 
@@ -108,7 +117,7 @@ func (g *Generator) rename(t *oracle.Table) *proposal {
 		return nil
 	}
 	statement := fmt.Sprintf(g.of("RENAME TABLE %s TO %s", "ALTER TABLE %s RENAME %s"), t.Name, g.newName(generations[generationOf(t)]))
-	return propose(touch(t, renames|addsKeys), g.defaultSession().run(statement)...)
+	return g.addChildren(propose(touch(t, renames|addsKeys), g.defaultSession().run(statement)...), t)
 }
 
 var keyDefinition = regexp.MustCompile(`,\n  ((?:\w+ )?KEY .*[^,\n]|CONSTRAINT .*[^,\n])`)

@@ -23,6 +23,7 @@ const (
 	renames
 	swaps     // a copy replaces the table
 	defersKey // the table gets its rows before its key
+	excludes  // the table leaves the table list, and returns in the next round
 )
 
 // effect describes what a proposal does to one table.
@@ -88,6 +89,11 @@ func (e effect) anyKept(match func(old, c *sqlgen.Column) bool) bool {
 
 func (e effect) inKey(c *sqlgen.Column) bool { return slices.Contains(e.after.KeyColumns(), c.Name) }
 
+// orphansChildren reports whether a foreign key to the table may become invalid.
+func (e effect) orphansChildren() bool {
+	return e.has(dropsKeys) || e.anyKept(func(old, c *sqlgen.Column) bool { return e.inKey(c) && *old != *c })
+}
+
 // situation is an effect with its circumstances.
 type situation struct {
 	effect
@@ -96,10 +102,4 @@ type situation struct {
 	topic   *oracle.Topic
 	renamed bool // see Generator
 	repair  string
-}
-
-// rule names the situations that the generator may have to avoid.
-type rule struct {
-	name    string
-	applies func(situation) bool
 }

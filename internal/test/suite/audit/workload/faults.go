@@ -9,25 +9,29 @@ import (
 	"cdcd/internal/test/suite/audit/scenario"
 )
 
-// faults contains the switches of the product's known faults. The scenario ../testdata/NAME.txt describes each.
-var faults = []rule{
-	{"wider-type", situation.changesEncoding},
-	{"silent-conversion", situation.convertsSilently},
-	{"changed-default", situation.changesReplacedDefault},
-	{"lossy-swap", func(s situation) bool { return s.has(swaps) && s.has(dropsKeys) }},
-	{"placeholder-overwrite", func(s situation) bool { return s.anyColumn(s.omits) }},
-	{"cascaded-key", func(s situation) bool {
-		return s.has(cascades) && s.has(addsKeys) && (s.renamed || s.topic.HasExpired())
-	}},
-	{"virtual-time-zone", func(s situation) bool { return s.TimeZone != "+00:00" && s.anyColumn(s.dependsOnZone) }},
-	{"key-change", situation.changesKey},
-	{"retyped-key", situation.changesKeyType},
-	{"outdated-rewrite", situation.verifiesOutdatedRecords},
-	{"delete-placeholder", situation.deletesWithInvalidPlaceholder},
-	{"renamed-table", func(s situation) bool {
-		return s.has(addsKeys) && !s.has(cascades) && (s.renamed || s.has(renames|swaps)) && s.repair != scenario.Manually
-	}},
-	{"keyless-record", func(s situation) bool { return s.has(defersKey) }},
+// fault is the switch of a known fault. The scenario ../testdata/NAME.txt describes it.
+type fault struct {
+	name    string
+	applies func(situation) bool
+	fails   checks // only for grouping the findings
+}
+
+type checks = []oracle.Check
+
+var faults = []fault{
+	{"wider-type", situation.changesEncoding, checks{oracle.Unreported, oracle.FalselyClear}},
+	{"silent-conversion", situation.convertsSilently, checks{oracle.Unreported}},
+	{"changed-default", situation.changesReplacedDefault, checks{oracle.Unreported}},
+	{"lossy-swap", situation.losesRowsInCopy, checks{oracle.Unreported}},
+	{"placeholder-overwrite", situation.omitsAnyColumn, checks{oracle.Unreported}},
+	{"cascaded-key", situation.cascadesToDoubtfulKey, checks{oracle.FalselyClear}},
+	{"virtual-time-zone", situation.computesOutsideUTC, checks{oracle.Unreported, oracle.FalselyClear, oracle.HarmfulRepair}},
+	{"key-change", situation.changesKey, checks{oracle.HarmfulRepair, oracle.Unrepaired, oracle.FailedRemedy}},
+	{"retyped-key", situation.changesKeyType, checks{oracle.Unrepaired, oracle.FailedRemedy}},
+	{"outdated-rewrite", situation.verifiesOutdatedRecords, checks{oracle.NeedlessWrite}},
+	{"delete-placeholder", situation.deletesWithInvalidPlaceholder, checks{oracle.InvalidValue}},
+	{"renamed-table", situation.addsRowsAfterRename, checks{oracle.Unrepaired}},
+	{"keyless-record", situation.suspendsKey, checks{oracle.Stop, oracle.FailedRemedy}},
 }
 
 // Faults returns the names of the known faults.
@@ -63,7 +67,7 @@ func (s situation) changesReplacedDefault() bool {
 
 // changesKey reports whether DDL or an edit gives rows other key bytes.
 func (s situation) changesKey() bool {
-	return !slices.Equal(s.before.KeyColumns(), s.after.KeyColumns()) || s.anyKept(func(old, c *sqlgen.Column) bool {
+	return s.after.CustomKey != nil || !slices.Equal(s.before.KeyColumns(), s.after.KeyColumns()) || s.anyKept(func(old, c *sqlgen.Column) bool {
 		changesSchema := s.Format == oracle.Debezium && (old.ColumnType != c.ColumnType || old.Default != c.Default)
 		return s.inKey(c) && (changesSchema || s.rewrites(old, c) || (*old != *c && s.has(addsKeys)))
 	})
@@ -86,7 +90,7 @@ func (s situation) rewrites(old, c *sqlgen.Column) bool {
 
 // verifiesOutdatedRecords reports whether a mark may meet right records that predate DDL.
 func (s situation) verifiesOutdatedRecords() bool {
-	if !s.has(marks) || len(s.before.Rows) == 0 || len(s.after.Rows) == 0 || (len(s.changed) > 0 && !s.topic.HasExpired()) {
+	if !s.has(marks) || len(s.before.Rows) == 0 || (len(s.changed) > 0 && !s.topic.HasExpired()) {
 		return false
 	}
 	definitions := []*oracle.Table{s.before}
@@ -106,4 +110,28 @@ func (s situation) deletesWithInvalidPlaceholder() bool {
 	return (s.has(dropsKeys) || isPartial) && s.anyColumn(func(c *sqlgen.Column) bool {
 		return !s.inKey(c) && (isKind(c, "json", "uuid", "inet4", "inet6") || (isKind(c, "decimal") && !c.Nullable && s.Format == oracle.Init))
 	})
+}
+
+func (s situation) losesRowsInCopy() bool { return s.has(swaps) && s.has(dropsKeys) }
+
+func (s situation) omitsAnyColumn() bool { return s.anyColumn(s.omits) }
+
+// cascadesToDoubtfulKey reports whether a cascade creates a key in a topic that may lack rows for other reasons.
+func (s situation) cascadesToDoubtfulKey() bool {
+	return s.has(cascades) && s.has(addsKeys) && (s.renamed || s.topic.HasExpired())
+}
+
+func (s situation) computesOutsideUTC() bool {
+	return s.TimeZone != "+00:00" && s.anyColumn(s.dependsOnZone)
+}
+
+// addsRowsAfterRename reports whether an automatic repair may have to add rows of a table that has had another name.
+func (s situation) addsRowsAfterRename() bool {
+	return s.has(addsKeys) && !s.has(cascades) && (s.renamed || s.has(renames|swaps)) && (s.repair != scenario.Manually || s.has(excludes))
+}
+
+// suspendsKey reports whether a topic with keys may get a record without one.
+func (s situation) suspendsKey() bool {
+	hadKey := s.before.KeyColumns() != nil || len(s.topic.Records()) > 0
+	return s.has(defersKey) || (s.Format == oracle.Init && hadKey && s.after.KeyColumns() == nil)
 }

@@ -29,16 +29,15 @@ type Family interface {
 type Generator struct {
 	*sqlgen.Generator
 
-	// Reached lists the known faults whose switches would have avoided a step of the last round.
-	Reached []string
-
 	family   Family
 	settings scenario.Settings
 	switches known.Switches
 	count    func(group, name string)
 	round    Round
+	reached  map[string]int // the last round in which a step has reached each known fault
 
 	link     link
+	expires  bool // retention deletes records
 	excluded bool // the family is not in the table list
 	renamed  bool // a table has had another name
 	serial   int
@@ -47,7 +46,7 @@ type Generator struct {
 // New returns a generator that calls count for everything that it draws or avoids.
 func New(seed uint64, f Family, s scenario.Settings, switches known.Switches, count func(group, name string)) *Generator {
 	maria := strings.HasPrefix(string(s.Server), "MariaDB")
-	return &Generator{Generator: sqlgen.New(seed, maria), family: f, settings: s, switches: switches, count: count}
+	return &Generator{Generator: sqlgen.New(seed, maria), family: f, settings: s, switches: switches, count: count, reached: map[string]int{}}
 }
 
 // move returns nil if it does not apply to the table.
@@ -63,11 +62,10 @@ var moves = []move{
 	{"pt-online-schema-change", 4, (*Generator).alterWithPercona},
 	{"gh-ost's statements", 14, (*Generator).alterLikeGhost},
 	{"partial row image", 6, (*Generator).writePartialImage},
-	{"cascade", 24, (*Generator).changeParent},
+	{"cascade", 60, (*Generator).changeParent},
 	{"TRUNCATE", 3, (*Generator).truncate},
-	{"rename", 4, (*Generator).rename},
+	{"rename", 3, (*Generator).rename},
 	{"dump reload", 3, (*Generator).reloadDump},
-	{"expiry", 6, (*Generator).expire},
 	{"snapshot", 3, (*Generator).snapshot},
 	{"column list edit", 10, (*Generator).editColumnList},
 	{"table list edit", 4, (*Generator).editTableList},
@@ -82,14 +80,17 @@ type proposal struct {
 
 func propose(e effect, steps ...scenario.Step) *proposal { return &proposal{steps, []effect{e}} }
 
-// Play runs the family's steps of one round: ordinary writes, and then one move.
+// Play runs the family's steps of one round: expiries and ordinary writes, and then one move.
 func (g *Generator) Play(r Round) {
-	g.round, g.Reached = r, nil
+	g.round = r
 	if len(g.family.Tables()) == 0 {
 		g.createTables()
 		return
 	}
 	for _, t := range g.family.Tables() {
+		if g.expires && g.Chance(40) {
+			g.offer("expiry", g.expire(t))
+		}
 		for range g.Rand.IntN(3) {
 			g.offer("write", g.write(t, "FULL"))
 		}
@@ -120,17 +121,21 @@ func (g *Generator) offer(name string, p *proposal) bool {
 	if p == nil {
 		return false
 	}
-	if reached := g.match(limits, p); reached != nil {
-		g.count("limits avoided", reached[0])
-		return false
+	for _, l := range limits {
+		if g.reaches(p, l.applies) {
+			g.count("limits avoided", l.name)
+			return false
+		}
 	}
-	reached := g.match(faults, p)
-	if i := slices.IndexFunc(reached, func(fault string) bool { return g.switches[fault] }); i >= 0 {
-		g.count("known faults avoided", reached[i])
+	reached := slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return !g.reaches(p, f.applies) })
+	if i := slices.IndexFunc(reached, func(f fault) bool { return g.switches[f.name] }); i >= 0 {
+		g.count("known faults avoided", reached[i].name)
 		return false
 	}
 	g.count("moves", name)
-	g.Reached = slices.Compact(slices.Sorted(slices.Values(append(g.Reached, reached...))))
+	for _, f := range reached {
+		g.reached[f.name] = g.round.Number
+	}
 	g.family.Run(p.steps...)
 	g.renamed = g.renamed || slices.ContainsFunc(p.effects, func(e effect) bool { return e.has(renames | swaps) })
 	if step := p.steps[0]; step.Verb == scenario.Capture {
@@ -139,14 +144,23 @@ func (g *Generator) offer(name string, p *proposal) bool {
 	return true
 }
 
-// match returns the names of the rules that apply to any effect.
-func (g *Generator) match(rules []rule, p *proposal) (names []string) {
-	for _, e := range p.effects {
-		s := situation{e, g.settings, g.family.Topic(e.before.Name), g.renamed, g.round.Repair}
-		for _, r := range rules {
-			if r.applies(s) {
-				names = append(names, r.name)
+func (g *Generator) reaches(p *proposal, applies func(situation) bool) bool {
+	return slices.ContainsFunc(p.effects, func(e effect) bool {
+		return applies(situation{e, g.settings, g.family.Topic(e.before.Name), g.renamed, g.round.Repair})
+	})
+}
+
+// Suspects returns the known faults that can fail a check, and whose switches would have avoided a step.
+// If several rounds have such steps, only the last one counts.
+func (g *Generator) Suspects(failed oracle.Check) (names []string) {
+	for n := g.round.Number; n >= 0 && names == nil; n-- {
+		for _, f := range faults {
+			if round, ok := g.reached[f.name]; ok && round == n && slices.Contains(f.fails, failed) {
+				names = append(names, f.name)
 			}
+		}
+		if names != nil && n < g.round.Number {
+			names = append(names, "earlier")
 		}
 	}
 	return names
@@ -154,7 +168,7 @@ func (g *Generator) match(rules []rule, p *proposal) (names []string) {
 
 func (g *Generator) of(list ...string) string { return sqlgen.Pick(g.Generator, list...) }
 
-var timeZones = []string{"+00:00", "+00:00", "+09:00", "-11:30"}
+var timeZones = []string{"+00:00", "+09:00", "-11:30"}
 
 // session holds the variables of a client.
 type session struct{ mode, zone, image string }

@@ -10,7 +10,10 @@ import (
 )
 
 // limits contains the situations for which the manual makes no promise. They are always avoided.
-var limits = []rule{
+var limits = []struct {
+	name    string
+	applies func(situation) bool
+}{
 	{"a repair needs InnoDB", func(s situation) bool { return s.after.Engine != "InnoDB" }},
 	{"a row image lacks a required column", situation.omitsRequiredColumn},
 	{"the key does not identify a row", situation.hasInexactKey},

@@ -14,7 +14,7 @@ func (g *Generator) expire(t *oracle.Table) *proposal {
 	if generationOf(t) < 0 || len(g.family.Topic(t.Name).Records()) == 0 {
 		return nil
 	}
-	return propose(touch(t, 0), scenario.Expire.With(t.Name, 1+g.Rand.IntN(4)))
+	return propose(touch(t, 0), scenario.Expire.With(t.Name, 1+g.Rand.IntN(2)))
 }
 
 func (g *Generator) snapshot(t *oracle.Table) *proposal {
@@ -39,7 +39,7 @@ func (g *Generator) editTableList(*oracle.Table) *proposal {
 	p := &proposal{steps: []scenario.Step{scenario.Capture.With(g.excluded)}}
 	if !g.excluded {
 		for _, t := range g.family.Tables() { // the effect of the writes that the connector will miss
-			p.effects = append(p.effects, touch(t, marks|dropsKeys|addsKeys))
+			p.effects = append(p.effects, touch(t, excludes|marks|dropsKeys|addsKeys))
 		}
 	}
 	return p

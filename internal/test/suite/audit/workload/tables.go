@@ -29,6 +29,12 @@ func (l link) isParent(t *oracle.Table) bool {
 	return generationOf(t) >= 0 && generationOf(t) < l.depth
 }
 
+func (g *Generator) listDescendants(t *oracle.Table) []*oracle.Table {
+	return slices.DeleteFunc(slices.Clone(g.family.Tables()), func(other *oracle.Table) bool {
+		return !g.link.isParent(t) || generationOf(other) <= generationOf(t)
+	})
+}
+
 // createTables creates and fills the tables. Some families wait until the connector streams.
 func (g *Generator) createTables() {
 	if g.round.Number == 0 && g.Chance(25) {
@@ -38,6 +44,7 @@ func (g *Generator) createTables() {
 	if g.link.inKey {
 		g.link.onDelete, g.link.onUpdate = "CASCADE", "CASCADE"
 	}
+	g.expires = g.Chance(35)
 	keyType := g.of("INT", "INT", "INT", "BIGINT UNSIGNED", "VARCHAR(20) COLLATE utf8mb4_general_ci", "BINARY(4)", "DECIMAL(9,2)", "DATE", "DATETIME(3)")
 	for n := 0; n <= g.link.depth; n++ {
 		for attempt := 0; attempt < 10 && len(g.family.Tables()) == n; attempt++ {
@@ -45,7 +52,7 @@ func (g *Generator) createTables() {
 		}
 	}
 	for _, t := range g.family.Tables() {
-		if g.Chance(35) {
+		if g.Chance(45) {
 			g.offer("generated column", g.alterInPlace(t, g.addGenerated(t)))
 		}
 	}
@@ -76,6 +83,9 @@ func (g *Generator) defineTable(generation int, keyType string) string {
 	}
 	if g.Chance(50) {
 		items = append(items, scenario.SecretColumn+" VARCHAR(20) NOT NULL DEFAULT 'private'")
+	}
+	if g.Chance(40) {
+		items = append(items, "created TIMESTAMP NULL")
 	}
 	options := g.of("", "COLLATE utf8mb4_general_ci", "COLLATE utf8mb4_general_ci", "COLLATE utf8mb4_bin", "CHARSET latin1", "CHARSET utf8mb3")
 	switch {

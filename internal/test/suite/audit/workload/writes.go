@@ -94,11 +94,9 @@ func (g *Generator) changeParent(t *oracle.Table) *proposal {
 	if isDelete {
 		p = propose(touch(t, deletes).in(s), s.run(g.deleteRows(t))...)
 	}
-	for _, child := range g.family.Tables() {
+	for _, child := range g.listDescendants(t) {
 		traits := marks | cascades
 		switch {
-		case generationOf(child) <= generationOf(t):
-			continue
 		case g.settings.Server == mysqltest.MySQL97: // it logs cascades
 			traits = updates
 		case isDelete && g.link.onDelete == "CASCADE":
