@@ -51,7 +51,7 @@ func TestAudit(t *testing.T) {
 	default:
 		a.families, a.rounds = 10, 5
 		var runs sync.WaitGroup
-		for _, seed := range []uint64{0, 1} {
+		for _, seed := range []uint64{36, 67} { // both flavors, each with a kill, an edit and a manual repair
 			runs.Go(func() { a.runSeed(t, seed) })
 		}
 		runs.Wait()
