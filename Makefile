@@ -7,7 +7,9 @@ PYTHON := $(GO) run ./internal/tools/python
 # The packages to test. The slowest come first, so that the others run alongside them.
 PKGS ?= $(addprefix ./internal/test/suite/,e2e clustertest simulation combination chaos pagetest clienttest pulsarsuite rest verifytest parity/corpus released) \
 	./connector ./sink/kafka ./cluster ./binlog ./cmd/cdcd ./snapshot ./sink/pulsar ./internal/tools/example ./...
-ALL_PKGS = $(filter ./...,$(PKGS))
+# make test-changed limits the tiers and golangci-lint to these packages.
+AFFECTED =
+ALL_PKGS = $(if $(AFFECTED),,$(filter ./...,$(PKGS)))
 # The number of packages tested in parallel, and of parallel tests in each package. Higher values
 # cost CPU time, because servers and workloads run for as long as their test does. The
 # tests of make test mostly wait.
@@ -25,7 +27,7 @@ RERUN =
 IN_MEMORY = $(shell df -k /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 8e6 {print "/dev/shm"}')
 # runtests runs the tier $1.
 runtests = CDCD_TEST_DATA=$${CDCD_TEST_DATA-$(if $(CDCD_TEST_ALL),,$(IN_MEMORY))} $(GO) run ./internal/test/runtests \
-	-tier=$1 -p=$(PROCS) -parallel=$(PARALLEL) -timeout=$(TIMEOUT) -only='$(ONLY)' -results='$(RESULTS)' $(if $(RERUN),-rerun) $(PKGS)
+	-tier=$1 -p=$(PROCS) -parallel=$(PARALLEL) -timeout=$(TIMEOUT) -only='$(ONLY)' -affected='$(AFFECTED)' -results='$(RESULTS)' $(if $(RERUN),-rerun) $(PKGS)
 
 # These targets share one set of compiled packages. -trimpath lets another checkout use them too.
 # None needs DWARF, and the compiler and linker are faster with more memory.
@@ -34,7 +36,7 @@ FAST_BUILD := $(shell $(GO) env GOFLAGS) -trimpath -gcflags=all=-dwarf=false '-t
 NOT_INLINED := apache aws bufbuild chromedp docker go-json-experiment go-mysql-org goccy hashicorp oiweiwei ory \
 	prometheus/procfs RoaringBitmap segmentio twmb/franz-go yuin
 FAST_BUILD += $(NOT_INLINED:%='-gcflags=github.com/%/...=-dwarf=false -l')
-FAST_TARGETS := demo tutorial docs test test-race test-integrations test-all simulate audit fetch lint-go lint-other
+FAST_TARGETS := demo tutorial docs test test-race test-integrations test-changed test-all simulate audit fetch lint-go lint-other
 $(FAST_TARGETS): export GOFLAGS = $(FAST_BUILD)
 # As in a release. With cgo, the Pulsar client would compile and use another zstd library.
 $(FAST_TARGETS): export CGO_ENABLED = 0
@@ -69,6 +71,9 @@ test-race: ## run the tests of all concurrent packages with the race detector
 
 test-integrations: $(if $(ALL_PKGS),fetch) ## run the remaining tests: fault injection, Pulsar, S3, Debezium, other server versions and more
 	@$(call runtests,integrations)
+
+test-changed: ## lint and test, in all tiers, the packages that the changes since main can affect (BASE=HEAD~1)
+	@$(GO) run ./internal/tools/changed $(BASE)
 
 test-all: export CDCD_TEST_ALL = 1
 test-all: TIMEOUT = 2h
@@ -128,7 +133,7 @@ lint: lint-go lint-other ## run the format, vet, lint, API compatibility and dea
 lint-go: export GOGC = 300
 lint-go:
 	$(TOOL) golangci-lint config verify
-	$(TOOL) golangci-lint run ./...
+	$(TOOL) golangci-lint run $(or $(AFFECTED),./...)
 	linter=$$($(TOOL) -n golangci-lint); for module in internal/unlinked/* examples/shop; do (cd $$module && "$$linter" run) || exit 1; done
 	@! git grep -nE '^\s*<-time\.After\(|time\.Now\(\)\.Sub\(' -- '*_test.go' internal/test/env || { echo 'use package wait or virtual'; exit 1; }
 	$(GO) run ./internal/tools/api
@@ -183,4 +188,4 @@ package release:
 fetch: ## download the servers and tools of all tiers that are not cached yet
 	$(GO) run ./internal/tools/fetch
 
-.PHONY: help demo tutorial docs example test test-race test-integrations test-all combinations simulate audit differential chaos failover chaos-pulsar failover-pulsar scale page-load parity lint lint-go lint-other fmt bench bench-quick build install package release fetch
+.PHONY: help demo tutorial docs example test test-race test-integrations test-changed test-all combinations simulate audit differential chaos failover chaos-pulsar failover-pulsar scale page-load parity lint lint-go lint-other fmt bench bench-quick build install package release fetch

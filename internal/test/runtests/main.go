@@ -16,6 +16,7 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -36,6 +37,7 @@ type options struct {
 	procs, parallel int
 	timeout         time.Duration
 	patterns        []string
+	affected        []string // if not empty, only these packages run, given as ./dir
 }
 
 func main() {
@@ -50,8 +52,9 @@ func main() {
 	flag.IntVar(&o.procs, "p", 3, "the number of packages to test in parallel (PROCS)")
 	flag.IntVar(&o.parallel, "parallel", 2, "the number of parallel tests in each package (PARALLEL)")
 	flag.DurationVar(&o.timeout, "timeout", 40*time.Minute, "the timeout for the tests of one package")
+	affected := flag.String("affected", "", "test only these `packages`, even if they have no tests in this tier")
 	flag.Parse()
-	o.patterns = flag.Args()
+	o.patterns, o.affected = flag.Args(), strings.Fields(*affected)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT)
 	err := run(ctx, o, os.Stdout)
 	if ctx.Err() != nil {

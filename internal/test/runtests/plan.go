@@ -41,6 +41,8 @@ func (o options) plan(packages []testPackage, earlier *results) (jobs []job) {
 			j.race = !p.isSuite()
 		}
 		switch {
+		case len(o.affected) > 0 && !slices.Contains(o.affected, "."+strings.TrimPrefix(p.ImportPath, "cdcd")):
+			continue
 		case o.only != "":
 			j.flags = []string{"-test.run=" + namePattern(o.only)}
 		case o.tier == coreTier && p.isTestSupport() && slices.Contains(o.patterns, "./..."):

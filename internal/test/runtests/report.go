@@ -108,7 +108,7 @@ func (o options) checkComplete(jobs []job, r *results) error {
 			fmt.Fprintf(&text, "\n  %s:\n    %s", reason, strings.Join(missing[reason], "\n    "))
 		}
 		return fmt.Errorf("these tests did not run:%s", text.String())
-	case r.count(passed)+r.count(failed) > 0:
+	case r.count(passed)+r.count(failed) > 0, len(o.affected) > 0 && o.only == "":
 		return nil
 	case o.only != "" && r.count(skipped) == 0:
 		return fmt.Errorf("no test named %q ran; ONLY takes one exact name", o.only)

@@ -40,7 +40,7 @@ func (r runner) runTier(ctx context.Context) (*results, error) {
 	if r.namesPackages() {
 		printOmitted(r.out, packages, jobs)
 	}
-	if len(jobs) == 0 {
+	if len(jobs) == 0 && len(r.affected) == 0 {
 		return nil, errors.New("these packages have no tests in this tier; make test-integrations runs the remaining tests")
 	}
 	if !hasCCompiler() && slices.ContainsFunc(jobs, func(j job) bool { return j.race }) {

@@ -85,6 +85,17 @@ func TestRunTier_EachTestRunsOnce(t *testing.T) {
 	}
 }
 
+func TestRunTier_Affected(t *testing.T) {
+	r := suiteRunner(t)
+	r.patterns, r.affected = []string{"cdcd/retry", "cdcd/digits/..."}, []string{"./digits"}
+	if jobs := r.plan(mustList(t, r.patterns...), nil); len(jobs) != 1 || jobs[0].ImportPath != "cdcd/digits" {
+		t.Errorf("got jobs %+v, want only digits", jobs)
+	}
+	r.tier = raceTier // digits has no tests in it
+	_, err := r.runTier(t.Context())
+	checkError(t, err, "")
+}
+
 func TestPlan_NamedPackages(t *testing.T) {
 	o := options{tier: raceTier, patterns: []string{"cdcd/digits", "cdcd/internal/test/suite/e2e"}}
 	packages := mustList(t, o.patterns...)
