@@ -194,6 +194,7 @@ func TestClient_DoesNotWaitForAConfiguration(t *testing.T) {
 }
 
 func TestClient_ViewWithoutALeader(t *testing.T) {
+	t.Parallel()
 	nodes := started(t, quick(three(t)))
 	_, others := split(t, nodes)
 	left := others[0]

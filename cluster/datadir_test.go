@@ -148,6 +148,7 @@ func TestOpen_ChangedPeersAreNamed(t *testing.T) {
 }
 
 func TestSnapshot_RestoredAtStart(t *testing.T) {
+	t.Parallel()
 	cfg := single(t)
 	n := opened(t, cfg)
 	fill(t, n)

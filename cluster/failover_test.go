@@ -233,13 +233,20 @@ func TestFailover_PausedIsNowhere(t *testing.T) {
 func TestDiscovery_LostFolderIsTakenBack(t *testing.T) {
 	m := newTeam(t)
 	leader, others := split(t, m.nodes)
+	awaitVote(t, leader, others[1]) // a node that starts late joins without a vote
 	lost := others[0]
 	cfg := lost.cfg
 	closed(t, lost)
 	cfg.DataDir = t.TempDir()
 	back := started(t, []Config{cfg})[0]
 	back.Run(t.Context(), &recorder{node: back, opened: map[offsets.Generation]bool{}})
-	wait.Until(t, "it has the log and a vote", func() bool {
+	awaitVote(t, leader, back)
+}
+
+// awaitVote waits until a cluster has three voters, and n has the log and is ready.
+func awaitVote(t *testing.T, leader, n *Node) {
+	t.Helper()
+	wait.Until(t, n.cfg.NodeID+" has the log and a vote", func() bool {
 		v := leader.View(soon(t))
 		voters := 0
 		for _, one := range v.Members {
@@ -247,7 +254,7 @@ func TestDiscovery_LostFolderIsTakenBack(t *testing.T) {
 				voters++
 			}
 		}
-		return voters == 3 && back.Ready() == nil && back.fsm.appliedIndex() >= 1 && back.gate.isOpen()
+		return voters == 3 && n.Ready() == nil && n.fsm.appliedIndex() >= 1 && n.gate.isOpen()
 	})
 }
 

@@ -98,6 +98,7 @@ func ofRelease() known {
 }
 
 func TestOpen_DataFolderOfFormat2(t *testing.T) {
+	t.Parallel()
 	n := opened(t, unpacked(t, "format2.tar.gz"))
 	if d := cmp.Diff(ofRelease(), knownOf(t, n, "shop")); d != "" {
 		t.Fatalf("state differs:\n%s", d)
@@ -107,6 +108,7 @@ func TestOpen_DataFolderOfFormat2(t *testing.T) {
 // TestOpen_DataFolderOfFormat2GoesOn writes to the old folder, and reads a log
 // and a snapshot of two formats.
 func TestOpen_DataFolderOfFormat2GoesOn(t *testing.T) {
+	t.Parallel()
 	cfg := unpacked(t, "format2.tar.gz")
 	n := opened(t, cfg)
 	place := func(g offsets.Generation) offsets.Place {

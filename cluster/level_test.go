@@ -28,6 +28,7 @@ func TestLevel_NewCluster(t *testing.T) {
 // TestLevel_Finalize: a folder of an earlier release stays readable for that release until
 // an operator ends the upgrade.
 func TestLevel_Finalize(t *testing.T) {
+	t.Parallel()
 	cfg := unpacked(t, "format2.tar.gz")
 	n := opened(t, cfg)
 	if err := n.Apply(soon(t), offsets.SetLevel{Level: offsets.Newest}); n.clusterLevel() != offsets.Level1 || !errors.Is(err, offsets.ErrLevel) {

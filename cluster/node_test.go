@@ -22,6 +22,7 @@ func offset(n uint64) offsets.Offset {
 }
 
 func TestOpen_StateSurvivesClose(t *testing.T) {
+	t.Parallel()
 	cfg := single(t)
 	n := opened(t, cfg)
 	s := owned(t, n)
@@ -47,6 +48,7 @@ func TestOpen_StateSurvivesClose(t *testing.T) {
 }
 
 func TestOpen_StateSurvivesKill(t *testing.T) {
+	t.Parallel()
 	cfg := single(t)
 	n := opened(t, cfg)
 	s := owned(t, n)
@@ -138,6 +140,7 @@ func TestWaitLeader_EndsWithContext(t *testing.T) {
 }
 
 func TestMetrics_LeaveWithTheNode(t *testing.T) {
+	t.Parallel()
 	reg := prometheus.NewRegistry()
 	cfg := single(t)
 	cfg.Registerer = reg

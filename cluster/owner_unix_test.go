@@ -11,6 +11,7 @@ import (
 )
 
 func TestRecover_AsRootKeepsOwner(t *testing.T) {
+	t.Parallel()
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")
 	}

@@ -67,6 +67,7 @@ func runs(t *testing.T, cfg Config) *Node {
 // naming the nodes of before; one comes back with an empty folder, and a new one
 // joins.
 func TestRecover_LostMajority(t *testing.T) {
+	t.Parallel()
 	survivor, others := lost(t)
 	r := recovered(t, survivor)
 	if r.Index == 0 || r.Term == 0 || len(r.Before) != 3 || !slices.Equal(idsOf(r.After), []string{survivor.NodeID}) {
@@ -100,6 +101,7 @@ func TestRecover_LostMajority(t *testing.T) {
 // TestRecover_LostNodesWithOldFoldersEnd: they would be a majority of the cluster of
 // before, but call the recovered node.
 func TestRecover_LostNodesWithOldFoldersEnd(t *testing.T) {
+	t.Parallel()
 	survivor, others := lost(t)
 	recovered(t, survivor)
 	alone := opened(t, survivor)
@@ -137,6 +139,7 @@ func leftOutBy(t *testing.T, n *Node, err error) {
 
 // TestRecover_Keep: two nodes of three go on, with what the one knew that has more.
 func TestRecover_Keep(t *testing.T) {
+	t.Parallel()
 	first, others := lost(t)
 	second := others[0]
 	for _, cfg := range []Config{first, second} {
@@ -157,6 +160,7 @@ func TestRecover_Keep(t *testing.T) {
 // TestRecover_Again: a recovery that was interrupted is done already, or can be
 // repeated.
 func TestRecover_Again(t *testing.T) {
+	t.Parallel()
 	survivor, _ := lost(t)
 	broken := errors.New("killed here")
 	r, err := OpenRecovery(survivor)
@@ -194,6 +198,7 @@ type undeleted struct {
 func (u undeleted) DeleteRange(uint64, uint64) error { return u.err }
 
 func TestRecover_Refused(t *testing.T) {
+	t.Parallel()
 	survivor, others := lost(t)
 	refused := func(what string, want error, cfg Config, keep ...string) {
 		t.Helper()
