@@ -57,7 +57,7 @@ func Start(t testing.TB, kafka *kafkatest.Cluster, config Config) *Worker {
 	t.Helper()
 	config.Version = cmp.Or(config.Version, Written)
 	if len(config.JVM) == 0 {
-		config.JVM = []string{"-Xmx768m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"}
+		config.JVM = machine.QuickJVM("-Xmx768m")
 	}
 	w := &Worker{t: t, config: config}
 	t.Cleanup(w.close)

@@ -72,6 +72,9 @@ func (s aptState) runApt(ctx context.Context, args ...string) error {
 		"-o", "Dir::State::Lists=" + filepath.Join(s.dir, "lists"),
 		"-o", "Dir::State::status=" + filepath.Join(s.dir, "status"),
 		"-o", "Dir::Cache=" + filepath.Join(s.dir, "cache"),
+		// Container images set these to save space, so that apt compresses the index and parses it twice.
+		"-o", "Dir::Cache::pkgcache=pkgcache.bin",
+		"-o", "Acquire::GzipIndexes=false",
 		"-o", "Acquire::Languages=none",
 		"-o", "Acquire::IndexTargets::deb::DEP-11::DefaultEnabled=false",
 		"-o", "Acquire::Retries=3",

@@ -37,5 +37,7 @@ func runMaven(ctx context.Context, dir string, args ...string) error {
 		return err
 	}
 	defer func() { _ = lock.Close() }()
-	return runCommand(ctx, dir, "mvn", append([]string{"-q", "-B"}, args...)...)
+	// The optimizing compiler would double the CPU time of a download.
+	const script = `MAVEN_OPTS="-XX:TieredStopAtLevel=1 $MAVEN_OPTS" exec mvn -q -B "$@"`
+	return runCommand(ctx, dir, "sh", append([]string{"-c", script, "mvn"}, args...)...)
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"cdcd/internal/test/env/fetch"
+	"cdcd/internal/test/env/machine"
 )
 
 // Config describes the cluster to start. The zero value starts one broker.
@@ -61,7 +62,7 @@ func (c Config) withDefaults() Config {
 		c.Heap = "512m"
 	}
 	if len(c.JVM) == 0 {
-		c.JVM = []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UseTransparentHugePages"}
+		c.JVM = machine.QuickJVM()
 	}
 	return c
 }

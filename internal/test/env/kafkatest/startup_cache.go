@@ -38,7 +38,8 @@ func (r Release) startupCacheItem(jars fetch.Entry) fetch.Item {
 // bootstrap.checkpoint in dir, to speed up later starts.
 func fillStartupCache(ctx context.Context, jars, dir string, config Config) (err error) {
 	// Write the JVM class archive only once, because both transaction versions share it.
-	if config.Release == Oldest || config.TransactionVersion == 2 {
+	archive := config.Release == Oldest || config.TransactionVersion == 2
+	if archive {
 		config.JVM = append(config.JVM, "-XX:ArchiveClassesAtExit="+config.classArchivePath(dir))
 	}
 	c, err := startBrokers(ctx, config, jars, "")
@@ -46,14 +47,17 @@ func fillStartupCache(ctx context.Context, jars, dir string, config Config) (err
 	if err != nil {
 		return err
 	}
-	if err := c.waitForBroker(ctx, 0); err != nil {
-		return err
-	}
 	if !config.ZooKeeper {
 		p, _ := c.brokers[0].(*process) // startBrokers creates only this type
 		if err := copyFile(filepath.Join(p.dataDir(), checkpoint), checkpointPath(dir, config.TransactionVersion)); err != nil {
 			return err
 		}
+	}
+	if !archive {
+		return nil
+	}
+	if err := c.waitForBroker(ctx, 0); err != nil {
+		return err
 	}
 	return c.Stop(ctx, 0)
 }

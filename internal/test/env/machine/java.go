@@ -23,3 +23,12 @@ func Java() string {
 	}
 	return fmt.Sprint(path, " ", info.ModTime().UnixNano())
 }
+
+// QuickJVM returns the options that minimize the CPU time of a short-lived JVM, followed by more.
+func QuickJVM(more ...string) []string {
+	return append([]string{
+		"-XX:+IgnoreUnrecognizedVMOptions", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-XX:+UseTransparentHugePages",
+		"-XX:MetaspaceSize=256m", // no full collections while classes load
+		"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
+	}, more...)
+}

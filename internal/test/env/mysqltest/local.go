@@ -57,7 +57,7 @@ func (p *process) reserveResources(ctx context.Context, template string) (err er
 	if err := os.Mkdir(p.tmpDir(), 0o700); err != nil {
 		return err
 	}
-	cp := exec.CommandContext(ctx, "cp", "-a", "--reflink=auto", template, p.dataDir())
+	cp := exec.CommandContext(ctx, "cp", "-a", "--reflink=auto", "--sparse=always", template, p.dataDir())
 	if out, err := cp.CombinedOutput(); err != nil {
 		return fmt.Errorf("copy the initialised data directory: %w: %s", err, out)
 	}

@@ -51,7 +51,8 @@ func commonFlags() []string {
 	return []string{
 		"--server-id=1", "--log-bin=binlog", "--binlog-format=ROW",
 		"--skip-name-resolve", "--max-connections=200",
-		"--innodb-flush-log-at-trx-commit=2", "--innodb-buffer-pool-size=64M",
+		"--innodb-flush-log-at-trx-commit=2", "--innodb-buffer-pool-size=64M", "--innodb-log-buffer-size=4M",
+		"--innodb-doublewrite=0", "--innodb-read-io-threads=2", "--innodb-write-io-threads=2",
 	}
 }
 
@@ -65,12 +66,12 @@ func lookupSpec(v Version) (serverSpec, error) {
 	case MySQL97:
 		return serverSpec{
 			version: v, flavor: MySQL, dsnEnv: "CDCD_TEST_MYSQL_DSN", image: "mysql", tag: "9.7",
-			dist: mysql97Dist(), flags: append(mysql, "--mysqlx=OFF", "--innodb-redo-log-capacity=64M"),
+			dist: mysql97Dist(), flags: append(mysql, "--mysqlx=OFF", "--innodb-redo-log-capacity=64M", "--innodb-log-writer-threads=OFF"),
 		}, nil
 	case MySQL80:
 		return serverSpec{
 			version: v, flavor: MySQL, image: "mysql", tag: "8.0",
-			dist: mysql80Dist(), flags: append(mysql, "--mysqlx=OFF", "--innodb-redo-log-capacity=64M"),
+			dist: mysql80Dist(), flags: append(mysql, "--mysqlx=OFF", "--innodb-redo-log-capacity=64M", "--innodb-log-writer-threads=OFF"),
 		}, nil
 	case MariaDB1011:
 		return serverSpec{

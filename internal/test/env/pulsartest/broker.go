@@ -108,7 +108,7 @@ func (b *Broker) configure() (err error) {
 
 // Restart starts a killed broker with the same ports and data, and waits until it is ready.
 func (b *Broker) Restart(ctx context.Context) error {
-	jvm := []string{"-Xmx1g", "-XX:MaxDirectMemorySize=512m", "-XX:TieredStopAtLevel=1"}
+	jvm := machine.QuickJVM("-Xmx1g", "-XX:MaxDirectMemorySize=512m")
 	if b.config.Benchmark {
 		jvm = []string{"-Xmx2g", "-XX:MaxDirectMemorySize=2g"}
 	}

@@ -69,7 +69,7 @@ func archivePath(dir string) string { return filepath.Join(dir, "classes.jsa") }
 // In the registry's H2 database, WRITE_DELAY=0 lets schemas survive a kill, and a long
 // LOCK_TIMEOUT keeps concurrent requests from failing.
 func serverCommand(program string, flags []string, port *machine.Port, data string) *exec.Cmd {
-	args := append([]string{"-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"}, flags...)
+	args := append(machine.QuickJVM("-Xmx256m"), flags...)
 	cmd := exec.CommandContext(context.Background(), "java", append(args,
 		"-Dquarkus.http.host=127.0.0.1", fmt.Sprintf("-Dquarkus.http.port=%d", port.Number),
 		"-jar", filepath.Join(program, "apicurio-registry-app-"+version+"-runner.jar"))...)

@@ -44,7 +44,8 @@ func newRig(t *testing.T) *rig {
 		version = mysqltest.MariaDB1011
 	}
 	r.server = mysqltest.Start(t, version, mysqltest.Flags("--innodb-buffer-pool-size=1G", "--loose-innodb-redo-log-capacity=1G",
-		"--sync-binlog=0", "--innodb-flush-log-at-trx-commit=0", "--skip-innodb-doublewrite", "--max-binlog-size=1G", "--binlog-cache-size=1M"))
+		"--sync-binlog=0", "--innodb-flush-log-at-trx-commit=0", "--max-binlog-size=1G", "--binlog-cache-size=1M",
+		"--innodb-log-buffer-size=64M", "--loose-innodb-log-writer-threads=ON", "--innodb-read-io-threads=4", "--innodb-write-io-threads=4"))
 	r.serverProxy = proxy.Start(t, r.server.Addr())
 	r.kafka = startCluster(t, 1)
 	r.registry = registrytest.Start(t)

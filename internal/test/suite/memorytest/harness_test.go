@@ -82,7 +82,7 @@ func newServerFixture(t *testing.T, version mysqltest.Version, s scenario) *fixt
 	if runtime.GOOS != "linux" {
 		t.Skip("measuring memory requires Linux")
 	}
-	server := mysqltest.Start(t, version, mysqltest.Flags("--max-allowed-packet=1G", "--innodb-buffer-pool-size=1G", "--skip-innodb-doublewrite", "--sync-binlog=0"))
+	server := mysqltest.Start(t, version, mysqltest.Flags("--max-allowed-packet=1G", "--innodb-buffer-pool-size=1G", "--sync-binlog=0"))
 	return &fixture{scenario: s, t: t, server: server, database: server.Database(t)}
 }
 

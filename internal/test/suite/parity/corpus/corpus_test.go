@@ -16,6 +16,7 @@ import (
 	"cdcd/internal/test/env/connecttest"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/machine"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/oracle/golden"
 )
@@ -47,7 +48,7 @@ func TestRecord(t *testing.T) {
 	}
 	s := newSite(t)
 	worker := connecttest.Start(t, kafkatest.Start(t, kafkatest.Config{}), connecttest.Config{
-		Version: connecttest.Newest, Scripting: true, Avro: true, JVM: []string{"-Xmx2g", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"},
+		Version: connecttest.Newest, Scripting: true, Avro: true, JVM: machine.QuickJVM("-Xmx2g"),
 	})
 	for _, g := range groups(load(t)) {
 		t.Run(g.name, func(t *testing.T) { g.save(t, s.record(t, g, worker)) })
