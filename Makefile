@@ -5,15 +5,15 @@ TOOL  := $(GO) tool -modfile=internal/tools/tools.mod
 # The tests' Python interpreter, which also lints the Python scripts.
 PYTHON := $(GO) run ./internal/tools/python
 # The packages to test. The slowest come first, so that the others run alongside them.
-PKGS ?= $(addprefix ./internal/test/suite/,e2e clustertest simulation combination chaos pagetest clienttest pulsarsuite rest verifytest parity/corpus released) \
-	./connector ./sink/kafka ./cluster ./binlog ./cmd/cdcd ./snapshot ./sink/pulsar ./internal/tools/example ./...
+PKGS ?= $(addprefix ./internal/test/suite/,e2e clustertest audit simulation combination chaos pagetest clienttest pulsarsuite rest verifytest parity/corpus released) \
+	./connector ./sink/kafka ./cluster ./binlog ./cmd/cdcd ./daemon ./schema ./sink/format ./source ./snapshot ./sink/pulsar ./internal/tools/example ./...
 # make test-changed limits the tiers and golangci-lint to these packages.
 AFFECTED =
 ALL_PKGS = $(if $(AFFECTED),,$(filter ./...,$(PKGS)))
 # The number of packages tested in parallel, and of parallel tests in each package. Higher values
 # cost CPU time, because servers and workloads run for as long as their test does. The
 # tests of make test mostly wait.
-PROCS ?= $(if $(filter test,$@),4,3)
+PROCS ?= $(if $(filter test,$@),5,3)
 PARALLEL ?= $(if $(filter test,$@),3,2)
 # The timeout for the tests of one package.
 TIMEOUT ?= 40m
@@ -32,10 +32,17 @@ runtests = CDCD_TEST_DATA=$${CDCD_TEST_DATA-$(if $(CDCD_TEST_ALL),,$(IN_MEMORY))
 # These targets share one set of compiled packages. -trimpath lets another checkout use them too.
 # None needs DWARF, and the compiler and linker are faster with more memory.
 FAST_BUILD := $(shell $(GO) env GOFLAGS) -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400'
-# These large libraries compile twice as fast without inlining. No allocation test depends on them.
-NOT_INLINED := apache aws bufbuild chromedp docker go-json-experiment go-mysql-org goccy hashicorp oiweiwei ory \
-	prometheus/procfs RoaringBitmap segmentio twmb/franz-go yuin
-FAST_BUILD += $(NOT_INLINED:%='-gcflags=github.com/%/...=-dwarf=false -l')
+# Compiling takes longer than testing, so most packages skip inlining and some optional passes.
+LESS_OPTIMIZED := cdcd github.com golang.org/x/net golang.org/x/sys golang.org/x/text google.golang.org go.etcd.io go.uber.org gopkg.in \
+	maragu.dev mvdan.cc pgregory.net archive crypto/tls crypto/x509 database encoding/gob encoding/xml html log net runtime/pprof testing text
+FEWER_PASSES := -l $(patsubst %,-d=ssa/%/off,branchelim dse lowered_cse memcombine phiopt prove sccp)
+# The exceptions have hot loops, or an allocation test that depends on inlining.
+OPTIMIZED := $(addprefix cdcd/,binlog/internal connector/internal/jobs digits event internal/base \
+	internal/verify/compare internal/verify/decode sink/format sink/printer sink/shape) \
+	github.com/cespare github.com/dlclark github.com/klauspost github.com/pierrec
+FAST_BUILD += $(LESS_OPTIMIZED:%='-gcflags=%/...=-dwarf=false $(FEWER_PASSES)') $(OPTIMIZED:%=-gcflags=%/...=-dwarf=false)
+# The generated SQL parser is one huge function, which is slow to optimize.
+FAST_BUILD += '-gcflags=github.com/pingcap/tidb/pkg/parser=-dwarf=false -l -N'
 FAST_TARGETS := demo tutorial docs test test-race test-integrations test-changed test-all simulate audit fetch lint-go lint-other
 $(FAST_TARGETS): export GOFLAGS = $(FAST_BUILD)
 # As in a release. With cgo, the Pulsar client would compile and use another zstd library.

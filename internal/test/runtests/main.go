@@ -14,7 +14,9 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -94,7 +96,7 @@ func run(ctx context.Context, o options, out io.Writer) (err error) {
 		}
 	}
 	defer machine.RemoveAbandoned() // interrupted tests do not run their cleanups
-	dir, err := machine.TempDir()
+	dir, err := makeWorkDir()
 	if err != nil {
 		return err
 	}
@@ -108,11 +110,32 @@ func run(ctx context.Context, o options, out io.Writer) (err error) {
 	}
 	defer func() { err = errors.Join(err, pool.Close()) }()
 	r := runner{options: o, dir: dir.Path, env: []string{pool.Env()}, out: out}
+	if !o.usesIntegrations() {
+		r.env = append(r.env, "GOTMPDIR="+dir.Path) // for the test binaries and t.TempDir
+	}
 	results, err := r.runTier(ctx)
 	if results != nil {
 		printSummary(out, results, time.Since(start))
 	}
 	return err
+}
+
+// makeWorkDir creates the directory for the test binaries. It prefers the location of the servers'
+// data, which may be in memory, unless that is mounted with noexec.
+func makeWorkDir() (*machine.Dir, error) {
+	dir, err := machine.DataDir()
+	if err != nil {
+		return nil, err
+	}
+	probe := filepath.Join(dir.Path, "probe")
+	_ = os.WriteFile(probe, nil, 0o700) // LookPath fails without the file
+	if _, err := exec.LookPath(probe); err == nil {
+		return dir, nil
+	}
+	if err := dir.Remove(); err != nil {
+		return nil, err
+	}
+	return machine.TempDir()
 }
 
 // usesIntegrations reports whether the run includes the tests that need an integration.

@@ -15,6 +15,9 @@ import (
 	"strings"
 )
 
+// combinationPackage is the only suite that also runs with the race detector.
+const combinationPackage = "cdcd/internal/test/suite/combination"
+
 // testPackage is a package that has tests.
 type testPackage struct {
 	ImportPath, Dir                    string
@@ -55,15 +58,17 @@ func listPackages(ctx context.Context, patterns []string) ([]testPackage, error)
 // isSuite reports whether the package tests cdcd as a separate process, which the race detector
 // cannot see.
 func (p testPackage) isSuite() bool {
-	return strings.HasPrefix(p.ImportPath, "cdcd/internal/test/suite/") && p.ImportPath != "cdcd/internal/test/suite/combination" ||
+	return (strings.HasPrefix(p.ImportPath, "cdcd/internal/test/suite/") && p.ImportPath != combinationPackage) ||
 		slices.Contains([]string{"cdcd/internal/tools/example", "cdcd/internal/tools/tutorial", "cdcd/internal/test/lint/docs"}, p.ImportPath)
 }
 
-// isTestSupport reports whether the package belongs to the test servers, checkers or runner.
-func (p testPackage) isTestSupport() bool {
-	return slices.ContainsFunc([]string{"env/", "oracle/", "runtests"}, func(dir string) bool {
-		return strings.HasPrefix(p.ImportPath, "cdcd/internal/test/"+dir)
-	})
+// isSupplementary reports whether make test runs the package only if PKGS selects it. Such a
+// package has no unit tests of the product.
+func (p testPackage) isSupplementary() bool {
+	if p.ImportPath == "cdcd/internal/test/lint/layers" || mainJob()[p.ImportPath] != nil {
+		return false
+	}
+	return strings.HasPrefix(p.ImportPath, "cdcd/internal/test/") || strings.HasPrefix(p.ImportPath, "cdcd/internal/tools/")
 }
 
 // startsGoroutines reports whether a file has a go statement or calls a function that is known to

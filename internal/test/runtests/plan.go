@@ -15,13 +15,11 @@ const (
 )
 
 // mainJob returns the tests of the suites that make test runs. They run cdcd against MySQL, MariaDB
-// and Kafka, or simulations of them. The other tests of the suites belong to make test-integrations.
+// and Kafka. The other tests of the suites belong to make test-integrations.
 func mainJob() map[string][]string {
 	return map[string][]string{
 		"cdcd/internal/test/suite/e2e":         {"TestResume_KilledUnderLoad", "TestSnapshot_KilledAmongSmallTables", "TestScripted_MainJob"},
-		"cdcd/internal/test/suite/ddlfuzz":     {"TestRound"},
 		"cdcd/internal/test/suite/clustertest": {"TestHeaders_Failovers", "TestPauses"},
-		"cdcd/internal/test/suite/simulation":  {"TestSimulation", "TestKept", "TestGenerate", "TestParseScenario", "TestShrink", "TestRowCheck", "TestDamage_Covers", "TestExplain", "TestStrict_Probe"},
 	}
 }
 
@@ -45,7 +43,7 @@ func (o options) plan(packages []testPackage, earlier *results) (jobs []job) {
 			continue
 		case o.only != "":
 			j.flags = []string{"-test.run=" + namePattern(o.only)}
-		case o.tier == coreTier && p.isTestSupport() && slices.Contains(o.patterns, "./..."):
+		case o.tier == coreTier && p.isSupplementary() && slices.Contains(o.patterns, "./..."):
 			continue
 		case o.tier == coreTier && p.isSuite():
 			if j.required = mainJob()[p.ImportPath]; j.required == nil {
@@ -56,6 +54,8 @@ func (o options) plan(packages []testPackage, earlier *results) (jobs []job) {
 			j.flags = []string{"-test.short"}
 		case o.tier == raceTier && !j.race:
 			continue
+		case o.tier == integrationsTier && p.ImportPath == combinationPackage:
+			j.race = false // a build with the race detector omits TestCombination
 		case o.tier == integrationsTier:
 			done, all := earlier.completed(p.ImportPath)
 			if all && !p.isSuite() {

@@ -77,19 +77,21 @@ func (r runner) runJobs(ctx context.Context, jobs []job, base string) (*results,
 	}
 	defer file.Close()
 	log := &eventLog{file: file, out: r.out}
+	bundled := r.buildBundle(ctx, jobs)
 	race := slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return !j.race })
-	plain := slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return j.race })
+	plain := slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return j.race || bundled.Contains(j.ImportPath) })
 	raceProcs := r.procs
 	if len(plain) > 0 {
 		raceProcs = 1
 	}
 	var running sync.WaitGroup
-	var raceErr error
+	var raceErr, bundledErr error
+	running.Go(func() { bundledErr = r.runBundled(ctx, bundled, jobs, log) })
 	running.Go(func() { raceErr = r.goTest(ctx, race, raceProcs, log) })
 	plainErr := r.goTest(ctx, plain, r.procs, log)
 	running.Wait()
 	res, err := readResults(filepath.Split(base))
-	return res, cmp.Or(ctx.Err(), err, raceErr, plainErr)
+	return res, cmp.Or(ctx.Err(), err, raceErr, bundledErr, plainErr)
 }
 
 // goTest runs one go test command. The jobs must agree on the race detector.
@@ -101,11 +103,8 @@ func (r runner) goTest(ctx context.Context, jobs []job, procs int, log *eventLog
 	if err != nil {
 		return err
 	}
-	args := []string{ // make lint runs go vet
-		"test", "-json", "-vet=off", "-shuffle=on", "-exec", wrapper,
-		"-timeout", r.timeout.String(), "-p", strconv.Itoa(procs), "-parallel", strconv.Itoa(r.parallel),
-	}
-	env := append(os.Environ(), r.env...)
+	args := []string{"test", "-json", "-vet=off", "-exec", wrapper, "-p", strconv.Itoa(procs)} // make lint runs go vet
+	args, env := append(args, r.testFlags()...), r.testEnv()
 	if jobs[0].race {
 		args, env = append(args, raceFlags()...), append(env, "CGO_ENABLED=1")
 	}
@@ -113,10 +112,27 @@ func (r runner) goTest(ctx context.Context, jobs []job, procs int, log *eventLog
 		args = append(args, j.ImportPath)
 	}
 	cmd := exec.CommandContext(ctx, "go", args...)
-	cmd.Env, cmd.Stderr = env, os.Stderr
+	cmd.Env = env
+	return runLogged(cmd, syscall.SIGINT, log)
+}
+
+// testFlags returns the flags for every test binary.
+func (r runner) testFlags() []string {
+	return []string{"-test.shuffle=on", "-test.timeout=" + r.timeout.String(), "-test.parallel=" + strconv.Itoa(r.parallel)}
+}
+
+// testEnv returns the environment of go test and the test binaries. Fewer garbage collections save
+// a quarter of the CPU time with the race detector, which by default also delays each exit by a second.
+func (r runner) testEnv() []string {
+	return slices.Concat([]string{"GOGC=400", "GORACE=atexit_sleep_ms=10"}, os.Environ(), r.env)
+}
+
+// runLogged runs a command that prints test events. The end of its context sends the stop signal.
+func runLogged(cmd *exec.Cmd, stop syscall.Signal, log *eventLog) error {
+	cmd.Stderr = os.Stderr
 	// go test does not forward a signal to the test binaries, so interrupt the whole group.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, stop) }
 	cmd.WaitDelay = 10 * time.Second
 	events, err := cmd.StdoutPipe()
 	if err != nil {
@@ -138,7 +154,14 @@ func (r runner) goTest(ctx context.Context, jobs []job, procs int, log *eventLog
 // Inlining is disabled in them (-l), so that the detector still sees the synchronization in the
 // packages that they call.
 func raceFlags() []string {
-	flags := []string{"-race"}
+	// Every call is expensive here, so override the Makefile and inline all but some large libraries.
+	flags := []string{"-race", "-gcflags=all=-dwarf=false"}
+	for _, owner := range []string{
+		"apache", "aws", "bufbuild", "chromedp", "go-json-experiment", "go-mysql-org", "goccy", "hashicorp",
+		"oiweiwei", "prometheus/procfs", "RoaringBitmap", "segmentio", "yuin",
+	} {
+		flags = append(flags, "-gcflags=github.com/"+owner+"/...=-dwarf=false -l")
+	}
 	for _, pattern := range []string{
 		"encoding/json", "regexp", "strconv", "github.com/pingcap/tidb/pkg/parser/...",
 		"github.com/twmb/franz-go/...", "github.com/ory/dockertest/...", "github.com/docker/...",
@@ -166,10 +189,8 @@ func (r runner) wrapperCommand(jobs []job) (string, error) {
 		}
 		// The race detector's cgo setting must not apply to the programs that a test builds.
 		o := binaryOptions{Flags: j.flags, Env: []string{"CGO_ENABLED=" + os.Getenv("CGO_ENABLED")}}
-		// Fewer garbage collections save a quarter of the CPU time with the race detector. The cdcd
-		// processes of a suite would inherit the setting, so suites keep the default.
-		if !j.isSuite() && os.Getenv("GOGC") == "" {
-			o.Env = append(o.Env, "GOGC=400")
+		if j.isSuite() { // its cdcd processes would inherit the setting of testEnv
+			o.Env = append(o.Env, "GOGC="+os.Getenv("GOGC"))
 		}
 		byDir[dir] = o
 	}

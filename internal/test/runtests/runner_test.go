@@ -110,6 +110,14 @@ func TestPlan_NamedPackages(t *testing.T) {
 	}
 }
 
+func TestPlan_CombinationRunsInFullAfterRace(t *testing.T) {
+	earlier := mustParse(t, `{"Action":"pass","Package":"`+combinationPackage+`"}`)
+	jobs := options{tier: integrationsTier}.plan(mustList(t, combinationPackage), earlier)
+	if len(jobs) != 1 || jobs[0].race || len(jobs[0].flags) > 0 {
+		t.Errorf("got jobs %+v, want all tests without the race detector", jobs)
+	}
+}
+
 func TestPlan_Repository(t *testing.T) {
 	packages := mustList(t, "cdcd/...")
 	planned := func(tier string) map[string]job {
@@ -137,6 +145,13 @@ func TestPlan_Repository(t *testing.T) {
 	for name, want := range map[string]bool{"binlog": true, "internal/test/lint/layers": true, "internal/test/oracle/model": false} {
 		if _, got := core[name]; got != want {
 			t.Errorf("make test includes %s: %v, want %v", name, got, want)
+		}
+	}
+	for _, p := range packages {
+		name := strings.TrimPrefix(p.ImportPath, "cdcd/")
+		isProduct := !strings.HasPrefix(name, "internal/test/") && !strings.HasPrefix(name, "internal/tools/")
+		if isProduct && !slices.Equal(core[name].flags, []string{"-test.short"}) {
+			t.Errorf("make test omits unit tests of %s", name)
 		}
 	}
 	if got := len(planned(integrationsTier)); got != len(packages) {

@@ -1,6 +1,6 @@
 //go:build !race
 
-// The race detector would make this test many times slower. make test runs it without the detector.
+// The race detector would make this test many times slower. make test-integrations runs it without the detector.
 
 package combination
 

@@ -59,7 +59,7 @@ func Run(t *testing.T) {
 }
 
 // selectSeeds returns the first seed and the number of cases. The default seeds are fixed, so
-// make test does not fail at random.
+// CI does not fail at random.
 func selectSeeds(t *testing.T) (first, count uint64) {
 	t.Helper()
 	read := func(name string, target *uint64) bool {

@@ -1,0 +1,7 @@
+package failing
+
+import "testing"
+
+func TestSameName(t *testing.T) { t.Error("on purpose") }
+
+func Testimony() {}
