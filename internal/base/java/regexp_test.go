@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cdcd/internal/base/panics"
+	"cdcd/internal/test/env/wait"
 )
 
 func mustCompile(t *testing.T, pattern string) *Regexp {
@@ -145,9 +146,12 @@ func TestRegexp_FailedMatchIsAnError(t *testing.T) {
 		t.Errorf("got the result %v", m.Match(text))
 		return nil
 	})
-	f("memory", "memory limit", func(t *testing.T) error {
+	f("memory", "memory limit", func(t *testing.T) (err error) {
 		t.Helper()
-		_, err := mustCompile(t, `(?:(?!x)((.))|y)*`).Groups(strings.Repeat(text, 10_000))
+		wait.Until(t, "the match ends within its time limit", func() bool { // a busy machine reaches that first
+			_, err = mustCompile(t, `(?:(?!x)((.))|y)*`).Groups(strings.Repeat(text, 10_000))
+			return err == nil || !strings.Contains(err.Error(), "time limit")
+		})
 		return err
 	})
 	f("case", "back-reference", func(t *testing.T) error {
