@@ -12,8 +12,8 @@ AFFECTED =
 ALL_PKGS = $(if $(AFFECTED),,$(filter ./...,$(PKGS)))
 # The number of packages tested in parallel, and of parallel tests in each package. Higher values
 # cost CPU time, because servers and workloads run for as long as their test does. The
-# tests of make test mostly wait.
-PROCS ?= $(if $(filter test,$@),5,3)
+# tests of make test mostly wait; it applies PROCS to its bundled and its other packages separately.
+PROCS ?= $(if $(filter test,$@),4,3)
 PARALLEL ?= $(if $(filter test,$@),3,2)
 # The timeout for the tests of one package.
 TIMEOUT ?= 40m
