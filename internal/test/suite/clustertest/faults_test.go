@@ -60,8 +60,8 @@ func (s *storm) purged() bool {
 	s.mark()
 	reader := s.purgeUnreadBinlog()
 	if s.rng.IntN(2) == 0 {
-		reader.Kill()
-		s.restart(reader)
+		s.kill(reader)
+		reader.Start()
 	}
 	return true
 }
@@ -70,13 +70,11 @@ func (s *storm) purged() bool {
 // sooner.
 func (s *storm) killed(nodes ...*Node) bool {
 	s.sleep(s.upTo(300 * time.Millisecond))
-	for _, n := range nodes {
-		n.Kill()
-	}
+	s.kill(nodes...)
 	s.mark()
 	s.over()
 	for _, n := range nodes {
-		s.restart(n)
+		n.Start()
 	}
 	return true
 }
@@ -87,13 +85,11 @@ func (s *storm) twoKilled() bool {
 	if len(nodes) == 0 {
 		return false
 	}
-	for _, n := range nodes {
-		n.Kill()
-	}
+	s.kill(nodes...)
 	s.mark()
 	s.sleep(s.upTo(2 * s.silence))
 	for _, n := range nodes {
-		s.restart(n)
+		n.Start()
 	}
 	return true
 }
@@ -193,8 +189,8 @@ func (s *storm) startFrame() bool {
 	keys := []kmsg.Key{kmsg.InitProducerID, kmsg.InitProducerID, kmsg.FindCoordinator, kmsg.ListOffsets, kmsg.Fetch}
 	key, d := keys[s.rng.IntN(len(keys))], way(s.rng)
 	n := s.owner()
-	n.Kill()
-	defer s.restart(n)
+	s.kill(n)
+	defer n.Start()
 	ctx, cancel := context.WithTimeout(s.t.Context(), 4*s.silence)
 	defer cancel()
 	return s.meddle(s.Hold(ctx, func(k *proxy.Kafka) *proxy.Hold { return k.Hold(key, d) }))
@@ -204,6 +200,7 @@ func (s *storm) startFrame() bool {
 // over, or is about to.
 func (s *storm) lateFrame() bool {
 	n := s.owner()
+	s.avoidLastStart(n) // the held request would delay the end of that start
 	key := []kmsg.Key{kmsg.Produce, kmsg.EndTxn}[s.rng.IntN(2)]
 	h := s.hold(key, proxy.Request)
 	if h == nil {
@@ -213,8 +210,8 @@ func (s *storm) lateFrame() bool {
 		n.Pause()
 		defer n.Resume()
 	} else {
-		n.Kill()
-		defer s.restart(n)
+		s.kill(n)
+		defer n.Start()
 	}
 	s.mark()
 	s.over()
@@ -227,7 +224,7 @@ func (s *storm) stopped(n *Node) bool {
 	s.mark()
 	n.Stop()
 	s.sleep(s.upTo(time.Second))
-	s.restart(n)
+	n.Start()
 	return true
 }
 
@@ -322,6 +319,7 @@ func (s *storm) diskFull() bool {
 	if s.small == nil {
 		return false
 	}
+	s.avoidLastStart(s.small)
 	filler := filepath.Join(s.small.Dir, "data", "filler")
 	if err := machine.FillDisk(filler); err != nil {
 		s.t.Fatal(err)
@@ -332,7 +330,7 @@ func (s *storm) diskFull() bool {
 		s.t.Fatal(err)
 	}
 	if !s.small.Running() {
-		s.restart(s.small)
+		s.small.Start()
 	}
 	return true
 }

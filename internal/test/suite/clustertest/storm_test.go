@@ -1,31 +1,29 @@
 package clustertest
 
 import (
-	"bytes"
 	"cmp"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/wait"
+	"cdcd/internal/test/oracle/known"
 )
 
 // storm is a rig in the way of faults that are drawn.
 type storm struct {
 	*rig
 	rng     *rand.Rand
+	avoids  known.Switches
 	short   bool          // nothing that takes half a minute
 	grant   time.Duration // how long a node may go on by itself
 	silence time.Duration // after which it is taken for dead
 
 	struck   time.Time // when the fault at hand began
 	upcoming int       // an entry that had not begun then
-
-	crashLoops int // see restart
 }
 
 // newStorm has a cluster with the slower timing, which two cores that are busy
@@ -35,7 +33,7 @@ func newStorm(t *testing.T, o options, seed uint64) *storm {
 	o.killsKafka = true
 	o.timing = "wan"
 	s := &storm{
-		rig: newRig(t, o), rng: rand.New(rand.NewPCG(seed, 0)),
+		rig: newRig(t, o), rng: rand.New(rand.NewPCG(seed, 0)), avoids: known.Load(t, blamedStart),
 		grant: 2100 * time.Millisecond, silence: 3 * time.Second,
 	}
 	s.bank.Huge = 20_000
@@ -94,29 +92,12 @@ func (s *storm) mark() {
 	s.struck, s.upcoming = time.Now(), s.bank.Upcoming()
 }
 
-// restart starts a node that has exited. If random kills have interrupted three consecutive starts,
-// it first resets the crash guard. Frequent resets fail the test, because they indicate that cdcd
-// does not recognize a successful start.
-func (s *storm) restart(n *Node) {
+func (s *storm) kill(nodes ...*Node) {
 	s.t.Helper()
-	const faultsPerLoop = 100
-	found := false
-	for _, name := range []string{"starts.json", "archiver-starts.json"} {
-		path := filepath.Join(n.Dir, "data", name)
-		if notes, _ := os.ReadFile(path); bytes.Contains(notes, []byte(`"attempts":3`)) { // the file may not exist
-			found = true
-			s.t.Logf("%s was killed during three consecutive starts; removing %s", n.ID, name)
-			if err := os.Remove(path); err != nil {
-				s.t.Fatal(err)
-			}
-		}
+	s.avoidLastStart(nodes...)
+	for _, n := range nodes {
+		n.Kill()
 	}
-	if found {
-		if s.crashLoops++; s.crashLoops > 1+s.tally.Total()/faultsPerLoop {
-			s.t.Errorf("%d crash loops in %d faults", s.crashLoops, s.tally.Total())
-		}
-	}
-	n.Start()
 }
 
 // upTo is a random while.
