@@ -72,6 +72,8 @@ func noteRename(w *world, s step) {
 func mayExpose(t *trace, message string) bool {
 	cannotFollow := strings.Contains(message, "transforms.") || strings.Contains(message, overridesProperty) || strings.Contains(message, property.Contracts)
 	switch {
+	case strings.Contains(message, "whose unknown columns cannot be followed"):
+		return t.beganBelowLevel4() || t.occurred("option", "level=4")
 	case !cannotFollow && !t.occurred("effect", secretRenamed):
 		return false
 	case strings.Contains(message, "before the cluster is finalized"):
@@ -95,6 +97,9 @@ func (o *operator) coverNames() {
 func (o *operator) remedyExposure(message string) {
 	_, former, mayExempt := strings.Cut(message, "exempt only ")
 	switch c := o.cluster; {
+	case strings.Contains(message, "Run cdcd cluster finalize and restart"):
+		o.finalize()
+		c.reconcile(o.ctx)
 	case mayExempt && c.settings.isOn("all-names"):
 		c.settings = maps.Clone(c.settings)
 		c.settings[exemptions] += "(?!" + former + ")"

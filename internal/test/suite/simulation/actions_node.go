@@ -18,7 +18,7 @@ func nodeFaults() []action {
 	anyPeer := oneOf("kafka", "kafka", "database", "database", "server0")
 	return []action{
 		{name: "crash", weight: 7, run: func(w *world, _ arguments) { restartOn(w, w.cluster.raft) }},
-		{name: "downtime", weight: 2, args: []argument{oneOf("2", "6", "8", "30")}, run: skipDays},
+		{name: "downtime", weight: 2, args: []argument{oneOf("2", "6", "8")}, run: skipDays},
 		{name: "hand-over", weight: 2, args: []argument{durationUpTo(maxOverlap)}, run: func(w *world, args arguments) { w.cluster.handOver(w.ctx, args.duration(0)) }},
 		{name: "cut", weight: 4, args: []argument{anyPeer}, run: func(w *world, args arguments) { w.network.disturb(args[0], simnet.Link{Down: true}, 0) }},
 		{name: "outage", weight: 3, args: []argument{anyPeer, durationUpTo(90 * time.Second)}, run: func(w *world, args arguments) {
@@ -44,11 +44,13 @@ const (
 	day = 24 * time.Hour
 	// markLifetime is how long a table that no longer exists keeps its mark.
 	markLifetime = 7 * day
+	// maxDowntime keeps the transactional ID from expiring. Unlike Kafka, kfake would reuse its producer ID.
+	maxDowntime = 24 * day
 )
 
 // skipDays crashes cdcd, and starts it some days later. A running one would spend them on heartbeats.
 func skipDays(w *world, args arguments) {
-	d := time.Duration(args.number(0)) * day
+	d := min(time.Duration(args.number(0))*day, max(maxDowntime-virtual.Since(w.trace.began), 0))
 	w.cluster.crashAll()
 	w.app.submit(func() { w.app.commitAll(false) })
 	w.app.wait()

@@ -38,7 +38,9 @@ func startBroker(ctx context.Context, network *network, id int, topics map[strin
 		return editedListener{l, &b.responses}, err
 	}
 	b.cluster = must(kfake.NewCluster(kfake.Ports(network.kafkaPorts...), kfake.ListenFn(listen), kfake.ClusterID(fmt.Sprint("kafka", id)),
-		kfake.DefaultNumPartitions(network.partitions), kfake.BrokerConfigs(map[string]string{"log.retention.ms": "-1"})))
+		kfake.DefaultNumPartitions(network.partitions), kfake.BrokerConfigs(map[string]string{
+			"log.retention.ms": "-1", "transactional.id.expiration.ms": fmt.Sprint((maxDowntime + maxRunTime).Milliseconds()),
+		})))
 	if n := len(network.kafkaPorts); n > 1 {
 		b.spreadLeaders(int32(n))
 	}

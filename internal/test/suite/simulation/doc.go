@@ -7,9 +7,13 @@
 //	          node.go, operator.go       the real connector, sink, archiver and commands
 //	          cluster.go, raft.go        the stand-ins for the daemon and raft
 //	          application.go             the writes to the database
-//	checks    journal.go                 every state of every row
-//	          ledger.go, reports.go      what cdcd has admitted and promised
-//	          stops.go, exceptions.go    the legitimate errors, and the known unreported defects
+//	strict    strict_*.go, exact         the comparison of the topics with the binlog
+//	damage    journal.go                 every state of every row
+//	          damage.go, declarations.go what the faults may damage
+//	          marks.go, reports.go       what cdcd has admitted
+//	          stops.go, refusals.go      the legitimate errors
+//	          commits.go                 the order of marks and positions
 //	          audit.go, check.go         the comparison of the topics with the journal
-//	          repair_*.go                the records, limits and outcomes of repairs
+//	          conclusion.go, repair*.go  the final repair, and the writes after it
+//	          known.go                   the known faults, and how a run avoids them
 package simulation

@@ -28,10 +28,15 @@ const (
 	unknownDefinition = "unknown-definition"
 	// cascadedKey is a key that a cascade has moved, and that a repair deletes without adding the new one.
 	cascadedKey = "cascaded-key"
+	// retainedCascade is a key that a cascade adds without a mark, because the table is in cdcd.repair.exclude.list.
+	retainedCascade = "retained-cascade"
 )
 
 func knownFaults() []string {
-	return []string{purgedRestore, undoneDefinition, hangingState, missingFingerprint, keylessRecords, expiredMark, filteredDeletes, renamedRows, unknownDefinition, cascadedKey}
+	return []string{
+		purgedRestore, undoneDefinition, hangingState, missingFingerprint, keylessRecords, expiredMark,
+		filteredDeletes, renamedRows, unknownDefinition, cascadedKey, retainedCascade,
+	}
 }
 
 func knownOptions() (list []option) {
@@ -91,7 +96,7 @@ func avoidUnknownDefinitions(w *world) (acted bool) {
 func avoidRenamedRows(w *world) (acted bool) {
 	for _, table := range listCaptured(w) {
 		topic := w.cluster.settings.changeTopic(table)
-		if wasRenamed(w, table) && w.cluster.settings.outputs()[topic] != "" && listDifferences(w, topic, table)&missing != 0 && avoids(w, renamedRows) {
+		if w.ledger.wasRenamed(table) && w.cluster.settings.outputs()[topic] != "" && listDifferences(w, topic, table)&missing != 0 && avoids(w, renamedRows) {
 			requestSnapshot(w, arguments{table, "blocking", "all"})
 			settle(w)
 			requestVerification(w, arguments{table, "repair"}) // an earlier run may have given up
@@ -99,8 +104,4 @@ func avoidRenamedRows(w *world) (acted bool) {
 		}
 	}
 	return acted
-}
-
-func wasRenamed(w *world, table string) bool {
-	return w.ledger.wasTouched(table, []string{"rename", "replace", "swap"})
 }

@@ -106,13 +106,19 @@ func (l *ledger) wasTouched(table string, causes []string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.ContainsFunc(l.touches, func(t touch) bool {
-		return slices.Contains(causes, t.cause) && (matches(t.table, table) || movedName(t.table) == table)
+		return slices.Contains(causes, t.cause) && (matches(t.table, table) || movedName(t.table) == table || shadowName(t.table) == table || retiredName(t.table) == table)
 	})
 }
 
-// mayBeUnknown reports whether the connector may lack the definition of a table.
+// mayBeUnknown reports whether the connector may lack the definition of a table. MariaDB logs the rename of a
+// temporary table like any other, so a lagging connector doubts one that brings other columns.
 func (l *ledger) mayBeUnknown(table string) bool {
-	return l.wasTouched(table, []string{"hidden-alter", "reloaded"})
+	isAltered := l.wasTouched(table, []string{"alter", "alter-key", "alter-values", "renamed-column"})
+	return l.wasTouched(table, []string{"hidden-alter", "reloaded"}) || (isAltered && l.wasRenamed(table) && l.trace.occurred("option", "server=mariadb"))
+}
+
+func (l *ledger) wasRenamed(table string) bool {
+	return l.wasTouched(table, []string{"rename", "replace", "swap"})
 }
 
 // recordUndo notes that the operations from a given one were undone.
@@ -137,7 +143,7 @@ func (l *ledger) forgetUndo() {
 
 // endDamage limits the open damage when a session stores a state.
 func (l *ledger) endDamage(sessionBegan time.Time, s event.State) {
-	unread, now := l.progress.store(s), l.journal.stamp()
+	unread, now := l.progress.store(s, l.firstUndone() != 0), l.journal.stamp()
 	l.update(func(d *damage) {
 		switch {
 		case hasInitialSnapshot(s):

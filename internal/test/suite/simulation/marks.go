@@ -40,8 +40,8 @@ func markRules() map[mark.Reason]markRule {
 		mark.Skipped:  {lacksChanges | unfinished, []string{"poison", "statement-format", "moved", startedOver, "prepare", "returned", "archive-lacks", lostPosition}},
 		mark.Source:   {anyDefect, []string{"restore", "failover", "lag"}},
 		mark.Target:   {anyDefect, []string{"lose-topic", "switch-kafka", "lose-marker"}},
-		mark.Cascade:  {missing | stale | extra, []string{"cascade", "hidden-alter", "reloaded"}},                                            // a swap of unknown definitions may drop a foreign key
-		mark.Verify:   {0, []string{"poison", "lose-topic", "switch-kafka", "undo", "truncate", "stall", "renamed-column", "hiding-edited"}}, // see also mayDiffer
+		mark.Cascade:  {missing | stale | extra, []string{"cascade", "hidden-alter", "reloaded"}}, // a swap of unknown definitions may drop a foreign key
+		mark.Verify:   {0, []string{"poison", "lose-topic", "switch-kafka", "undo", "truncate", "stall", "renamed-column", "hiding-edited"}},
 	}
 }
 
@@ -65,19 +65,7 @@ func admissionOf(s settings, key mark.Key) damage {
 // onMark checks that a new mark has a cause, and records what it admits.
 func (o *observer) onMark(s settings, key mark.Key, cause string) {
 	o.trace.count("mark", string(key.Reason))
-	table := key.Output.Table.String()
-	isChecked := key.Output.IsAll() || slices.Contains(allTables(), table)
-	// If DDL was not tracked before a table was added, cdcd cannot know that a rename took a free name.
-	mayReplace := key.Reason == mark.Replaced && o.trace.occurred("option", "captured-ddl=on") &&
-		o.ledger.wasTouched(table, []string{"added"}) && o.ledger.wasTouched(table, []string{"rename-back"})
-	mayDiffer := key.Reason == mark.Verify && o.mayDiffer(s, key.Output)
-	// An undetectable restore can hide the rename that freed the name.
-	mayReplace = mayReplace || key.Reason == mark.Replaced && o.trace.occurred("effect", "hidden-undo") && o.ledger.wasTouched(table, []string{"rename-back"})
-	// If a table is added during a swap, or a reset moves into one, the copy has unknown foreign keys.
-	mayCascade := key.Reason == mark.Cascade && o.ledger.wasTouched(table, []string{"added", "moved"}) && o.ledger.wasTouched(table, []string{"swap"})
-	// cdcd reads foreign keys from the server, where DDL may already have changed them.
-	mayCascade = mayCascade || (key.Reason == mark.Cascade && s.isOn("foreign-key") && o.ledger.wasTouched(table, []string{"rename", "swap", "replace", "drop", "undo"}))
-	if isChecked && !mayReplace && !mayDiffer && !mayCascade && !o.ledger.wasTouched(table, markRules()[key.Reason].causes) {
+	if !o.explainsMark(s, key) {
 		o.trace.violate("mark without a cause", "%s of %s: %s", key.Reason, key.Output, cause)
 	}
 	admitted := admissionOf(s, key)
@@ -88,6 +76,26 @@ func (o *observer) onMark(s settings, key mark.Key, cause string) {
 		admitted.through = forever
 	}
 	o.ledger.admit(admitted)
+}
+
+// explainsMark reports whether the scenario contains a cause of a mark.
+func (o *observer) explainsMark(s settings, key mark.Key) bool {
+	table := key.Output.Table.String()
+	had := func(causes ...string) bool { return o.ledger.wasTouched(table, causes) }
+	switch {
+	case had(markRules()[key.Reason].causes...), !key.Output.IsAll() && !slices.Contains(allTables(), table):
+		return true
+	case key.Reason == mark.Verify:
+		return o.ledger.mayLackChanges(table, topicOf(s, key.Output)) || o.trace.occurred("option", "drops=updates")
+	case key.Reason == mark.Replaced: // an undetectable restore can hide the rename that freed the name
+		return o.trace.occurred("effect", "hidden-undo") && had("rename-back")
+	case key.Reason == mark.Cascade && s.isOn("foreign-key") && strings.HasPrefix(table, childTable):
+		// cdcd reads foreign keys from the server, where DDL may already have changed them. The archive lacks the parent.
+		return s.isOn("archive") || had("rename", "swap", "replace", "drop", "undo")
+	case key.Reason == mark.Cascade: // if a table is added during a swap, or a reset moves into one, the copy has unknown keys
+		return had("added", "moved") && had("swap")
+	}
+	return false
 }
 
 // parseMarks returns the marks that a markedMessage names.

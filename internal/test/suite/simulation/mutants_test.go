@@ -16,11 +16,12 @@ import (
 // TestMutants injects bugs that silently leave a topic wrong, and requires that random seeds find each in ten minutes.
 func TestMutants(t *testing.T) {
 	daemontest.SkipUnlessEverything(t)
-	const loss = `\w+ row|gap|wrong value|unfinished snapshot|repair \w+ an? \w+ row`
+	const loss = `\w+ row|gap|wrong (value|record)|unfinished snapshot|repair \w+ an? \w+ row`
 	properties := map[mutant.Bug]string{
 		mutant.CommitBeforeMark:     "position before its mark",
 		mutant.RepairOmitsTombstone: "missing tombstone",
 		mutant.RepairRefusesDeletes: "(wrong|mark) after a repair",
+		mutant.ErrorAcknowledges:    loss + "|mark.*|stop.*|failure without a cause", // the state record may be lost too
 		mutant.EarlyPruning:         "pruned a needed definition",
 	}
 	for _, bug := range []mutant.Bug{

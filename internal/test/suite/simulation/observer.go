@@ -160,7 +160,7 @@ func (o *observer) onSession(stored event.State) func(event.State) {
 	defer o.mu.Unlock()
 	s, outputs := lastOf(o.starts).settings, lastOf(o.starts).outputs
 	began, now := time.Now(), o.ledger.journal.stamp()
-	o.ledger.progress.store(stored)
+	o.ledger.progress.store(stored, o.ledger.firstUndone() != 0)
 	o.ledger.renewRestartWarnings(began)
 	if hasInitialSnapshot(stored) || stored.Position.IsZero() && len(o.starts) > 1 {
 		o.trace.count("snapshot", "resumed")

@@ -163,7 +163,7 @@ func (o *operator) editState(command string, makePlan func(reset.Planner) (edit,
 	}
 	defer c.setTarget(o.ctx, c.target)
 	c.stop(o.ctx)
-	for _, name := range []string{"snapshot", "delivery"} { // the command also uses settings that have never run
+	for _, name := range []string{"snapshot", "delivery", "level"} { // the command also uses settings that have never run
 		o.ledger.trace.count("option", name+"="+c.settings[name])
 	}
 	planner := o.loadStored()

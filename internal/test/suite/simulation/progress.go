@@ -17,11 +17,14 @@ type progress struct {
 	streams atomic.Int64 // see lastBeforeStream
 }
 
-// store returns the new result of firstUnread.
-func (p *progress) store(s event.State) (unread stamp) {
+// store returns the new result of firstUnread. A position from before an undo proves nothing about later operations.
+func (p *progress) store(s event.State, isUndone bool) (unread stamp) {
 	if !s.Position.IsZero() && !hasInitialSnapshot(s) {
 		unread = p.lastPassed(s.Position) + 1
 		p.streams.CompareAndSwap(0, int64(p.journal.stamp()))
+	}
+	if isUndone {
+		unread = min(unread, p.firstUnread())
 	}
 	p.stored.Store(&s)
 	p.unread.Store(int64(unread))

@@ -13,33 +13,41 @@ func refusals() map[string][]string {
 	unreachable := []string{"outage", "cut", "slow", "hold", "restore", "failover", "reload-replica"}
 	noState := []string{beforeStream, "reset to kafka", startedOver, "lose-data-dir", "restore-data-dir", "lose-state-topic", "switch-kafka", "delivery=at-least-once"}
 	return map[string][]string{
-		"the cluster is unavailable":                 {"lose-quorum", "kill-command"},
-		"connection refused":                         unreachable,
-		"cannot read the stored position from Kafka": append(listNames(brokerFaults()), "outage", "cut", "slow", "lose-marker"),
-		"connection was bad":                         unreachable,
-		"keeps no position in Kafka":                 {"delivery=at-least-once"},
-		"does not resume streaming":                  {"snapshot=always", "snapshot=initial_only", "snapshot=recovery"},
-		"raft has no position":                       noState,
-		"contains no position":                       noState,
-		"the initial snapshot is incomplete":         noState,
-		"is complete only from":                      append(purged, earlyTarget),
-		"there is no binlog file":                    purged,
-		"no longer contains its rows":                purged,
-		"the server has purged":                      purged,
-		"cannot prove the table definitions":         append(historyGaps(), earlyTarget),
-		"the binlog contains no transaction":         append(purged, earlyTarget),
-		"the server does not have":                   {"lag", "undo"},
+		"the cluster is unavailable":             {"lose-quorum", "kill-command"},
+		"connection refused":                     unreachable,
+		" from Kafka: ":                          append(listNames(brokerFaults()), "outage", "cut", "slow", "lose-marker"),
+		"connection was bad":                     unreachable,
+		"keeps no position in Kafka":             {"delivery=at-least-once"},
+		"does not resume streaming":              {"snapshot=always", "snapshot=initial_only", "snapshot=recovery"},
+		"raft has no position":                   noState,
+		"contains no position":                   noState,
+		"the initial snapshot is incomplete":     noState,
+		"is complete only from":                  append(purged, earlyTarget),
+		"there is no binlog file":                purged,
+		"no longer contains its rows":            purged,
+		"no transaction committed at or after":   append(purged, noLaterRows, "lag", "rotate"),
+		"the old rows of the signal table":       {"level=1", "level=2"},
+		"are missing from raft":                  {"lose-data-dir", "restore-data-dir"},
+		"binlog archive":                         purged,
+		"other transactions before the position": {"undo"},
+		"has no stored table definitions":        noState,
+		"the server reached it while":            {"lag"},
+		"the server has purged":                  purged,
+		"cannot prove the table definitions":     append(historyGaps(), earlyTarget),
+		"the binlog contains no transaction":     append(purged, earlyTarget),
+		"the server does not have":               {"lag", "undo"},
 	}
 }
 
 // historyGaps lists the causes after which the schema history cannot prove the definitions of an earlier position.
 func historyGaps() []string {
-	return []string{startedOver, "undo", "purge", "expire", "hidden-alter", "captured-ddl=on", "snapshot=recovery"}
+	return []string{startedOver, "undo", "purge", "expire", "hidden-alter", "captured-ddl=on", "snapshot=recovery", "level=1", "level=2", "lose-data-dir", "restore-data-dir"}
 }
 
 // These causes describe the circumstances of a command.
 const (
 	beforeStream = "command-before-stream" // the initial snapshot is incomplete
+	noLaterRows  = "target-at-end"         // the binlog has no transaction after the target
 	earlyTarget  = "target-before-stream"  // the target precedes the end of the first snapshot
 )
 
@@ -50,6 +58,7 @@ func checkRefusal(l *ledger, command string, target stamp, err error) {
 	}
 	circumstances := map[string]bool{
 		beforeStream: l.progress.firstUnread() == 0,
+		noLaterRows:  l.journal.findLast(func(o operation) bool { return o.stamp <= target }).position == l.journal.recent(0).position,
 		earlyTarget:  target <= l.progress.lastBeforeStream(),
 	}
 	for phrase, causes := range refusals() {

@@ -9,6 +9,7 @@ import (
 
 	"cdcd/connector"
 	"cdcd/internal/health/status"
+	"cdcd/internal/test/env/virtual"
 	"cdcd/internal/verify"
 	"cdcd/internal/verify/repair"
 	"cdcd/internal/verify/topic"
@@ -18,10 +19,12 @@ import (
 // repairTopics runs the printed remedy of the marks, and then repairs the damage that cdcd cannot know of.
 func repairTopics(w *world) {
 	w.repairs.manual.Store(true)
-	if w.cluster.owner().manager.Marks(connectorName).Len() > 0 {
-		runVerify(w.operator, true)
-	}
+	repairMarked(w)
 	report := runVerify(w.operator, false)
+	if w.cluster.settings.isOn("schedule") { // a concurrent run may have seen the differences, and marked them again
+		virtual.Sleep(verifyInterval / 4)
+		repairMarked(w)
+	}
 	for topic, table := range w.cluster.settings.outputs() {
 		f := forecastRepair(w, topic, table)
 		i := slices.IndexFunc(report.Results, func(r *verify.Result) bool { return r.Table == table && matches(r.Topic, topic) })
@@ -38,6 +41,12 @@ func repairTopics(w *world) {
 		default:
 			w.trace.count("repair", "refused: "+f.refusal)
 		}
+	}
+}
+
+func repairMarked(w *world) {
+	if w.cluster.owner().manager.Marks(connectorName).Len() > 0 {
+		runVerify(w.operator, true)
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"cdcd/internal/health/status"
-	"cdcd/internal/mark"
 	"cdcd/internal/test/env/virtual"
 )
 
@@ -136,9 +135,4 @@ func auditOrder(w *world, write repairWrite) {
 		property = "repair deleted a live row"
 	}
 	w.trace.violate(property, "topic %s, key %d: %s", write.topic, write.id-firstID, c)
-}
-
-// mayDiffer reports whether anything can explain a difference that a verification has found.
-func (o *observer) mayDiffer(s settings, output mark.Output) bool {
-	return o.ledger.mayLackChanges(output.Table.String(), topicOf(s, output)) || o.trace.occurred("option", "drops=updates")
 }
