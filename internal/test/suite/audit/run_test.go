@@ -157,14 +157,12 @@ func (r *run) runRemedies() {
 		if len(commands) == 0 {
 			return
 		}
-		for _, command := range commands {
-			verb, _, _ := strings.Cut(command, " "+r.connector.name)
-			r.tally.count("remedies", verb)
-			r.connector.runCommand(command)
-			done[command] = true
-			if strings.HasSuffix(verb, "approve") {
-				r.connector.awaitRepairs()
-			}
+		verb, _, _ := strings.Cut(commands[0], " "+r.connector.name)
+		r.tally.count("remedies", verb)
+		r.connector.runCommand(commands[0])
+		done[commands[0]] = true
+		if strings.HasSuffix(verb, "approve") {
+			r.connector.awaitRepairs()
 		}
 	}
 }

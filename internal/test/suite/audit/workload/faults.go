@@ -42,10 +42,13 @@ func Faults() (names []string) {
 	return names
 }
 
-// changesEncoding reports whether equal values get another form, which no schema describes.
+// changesEncoding reports whether equal values get another form, which no schema describes, or which
+// preserves more than the old one.
 func (s situation) changesEncoding() bool {
-	return s.Format != oracle.Debezium && s.anyKept(func(old, c *sqlgen.Column) bool {
-		return !s.changed[c.Name] && s.Format.Encoding(old) != s.Format.Encoding(c)
+	return s.anyKept(func(old, c *sqlgen.Column) bool {
+		wasLost := func(r oracle.Row) bool { return s.Format.Loses(old, r) && r[c.Name] != "" }
+		return !s.changed[c.Name] && s.Format.Encoding(old) != s.Format.Encoding(c) &&
+			(s.Format != oracle.Debezium || slices.ContainsFunc(s.before.Rows, wasLost))
 	})
 }
 
@@ -112,7 +115,10 @@ func (s situation) deletesWithInvalidPlaceholder() bool {
 	})
 }
 
-func (s situation) losesRowsInCopy() bool { return s.has(swaps) && s.has(dropsKeys) }
+// losesRowsInCopy reports whether a swap drops rows, although it adds no unique index.
+func (s situation) losesRowsInCopy() bool {
+	return s.has(swaps) && s.has(dropsKeys) && len(s.after.Indexes) <= len(s.before.Indexes)
+}
 
 func (s situation) omitsAnyColumn() bool { return s.anyColumn(s.omits) }
 
@@ -122,7 +128,7 @@ func (s situation) cascadesToDoubtfulKey() bool {
 }
 
 func (s situation) computesOutsideUTC() bool {
-	return s.TimeZone != "+00:00" && s.anyColumn(s.dependsOnZone)
+	return s.TimeZone != "+00:00" && s.computesFrom("timestamp")
 }
 
 // addsRowsAfterRename reports whether an automatic repair may have to add rows of a table that has had another name.

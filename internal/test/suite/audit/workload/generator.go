@@ -60,7 +60,7 @@ var moves = []move{
 	{"random ALTER", 24, (*Generator).alter},
 	{"migration", 30, (*Generator).migrate},
 	{"pt-online-schema-change", 4, (*Generator).alterWithPercona},
-	{"gh-ost's statements", 14, (*Generator).alterLikeGhost},
+	{"gh-ost's statements", 22, (*Generator).alterLikeGhost},
 	{"partial row image", 6, (*Generator).writePartialImage},
 	{"cascade", 60, (*Generator).changeParent},
 	{"TRUNCATE", 3, (*Generator).truncate},

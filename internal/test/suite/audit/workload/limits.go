@@ -18,9 +18,7 @@ var limits = []struct {
 	{"a row image lacks a required column", situation.omitsRequiredColumn},
 	{"the key does not identify a row", situation.hasInexactKey},
 	{"the server damages labels", situation.convertsLabels},
-	{"a virtual column is logged in the writer's time zone", func(s situation) bool {
-		return s.has(inserts|updates) && s.session.zone != s.TimeZone && s.anyColumn(s.dependsOnZone)
-	}},
+	{"a virtual column depends on the writer's session", situation.logsOtherVirtualValue},
 }
 
 // omits reports whether the new image of a row may lack the column.
@@ -64,10 +62,18 @@ func (s situation) convertsLabels() bool {
 	})
 }
 
-// dependsOnZone reports whether a virtual column is computed from a TIMESTAMP.
-func (s situation) dependsOnZone(c *sqlgen.Column) bool {
-	return strings.Contains(c.Extra, "VIRTUAL") && s.anyColumn(func(input *sqlgen.Column) bool {
-		return input.DataType == "timestamp" && strings.Contains(c.Expression, quoteColumn(*input))
+// logsOtherVirtualValue reports whether the binlog may have a value that SELECT does not return with the server's defaults.
+func (s situation) logsOtherVirtualValue() bool {
+	return s.has(inserts|updates) && ((s.session.zone != s.TimeZone && s.computesFrom("timestamp")) ||
+		(s.session.mode == "TRADITIONAL" && s.computesFrom("date", "datetime", "timestamp"))) // zero dates yield NULL
+}
+
+// computesFrom reports whether a virtual column has an input of one of the kinds.
+func (s situation) computesFrom(kinds ...string) bool {
+	return s.anyColumn(func(c *sqlgen.Column) bool {
+		return strings.Contains(c.Extra, "VIRTUAL") && s.anyColumn(func(input *sqlgen.Column) bool {
+			return isKind(input, kinds...) && strings.Contains(c.Expression, quoteColumn(*input))
+		})
 	})
 }
 

@@ -39,10 +39,12 @@ func (g *Generator) drawMigration(t *oracle.Table) string {
 		return "CONVERT TO CHARACTER SET " + g.of("utf8mb4", "utf8mb4", "utf8mb4 COLLATE utf8mb4_unicode_ci", "latin1")
 	case n < 77:
 		return "DROP PRIMARY KEY, ADD PRIMARY KEY (" + join(slices.Concat(t.KeyColumns(), []string{c.Name}), sqlgen.Quote) + ")"
-	case n < 90 && len(t.Partitions) > 0:
+	case n < 85:
+		return "ADD CHECK (" + name + g.of(" IS NOT NULL", " <> "+g.drawValue(t, c), " >= "+g.drawValue(t, c)) + ")"
+	case n < 95 && len(t.Partitions) > 0:
 		return g.of("DROP", "TRUNCATE") + " PARTITION " + sqlgen.Quote(g.of(t.Partitions...))
 	}
-	return g.of("DROP "+name, "ADD INDEX ("+name+")", "ADD UNIQUE ("+name+")", "ADD CHECK ("+name+" IS NOT NULL)", "ENGINE=InnoDB")
+	return g.of("DROP "+name, "ADD INDEX ("+name+")", "ADD UNIQUE ("+name+")", "ENGINE=InnoDB")
 }
 
 // resize returns a type of the same kind.
