@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -52,4 +53,10 @@ func (f Format) approximates(c *sqlgen.Column, stored, published string) bool {
 		return strings.ReplaceAll(stored, " ", "") == strings.ReplaceAll(published, " ", "")
 	}
 	return false
+}
+
+// hasExcessDigits reports whether a JSON value is more precise than a FLOAT, as after a conversion from DOUBLE.
+func hasExcessDigits(v any) bool {
+	f, _ := strconv.ParseFloat(fmt.Sprint(v), 64) // null yields 0
+	return strconv.FormatFloat(f, 'g', -1, 32) != strconv.FormatFloat(f, 'g', -1, 64)
 }

@@ -129,6 +129,8 @@ func compareRow(t *Table, stored Row, after image) result {
 		case c.Name == t.Hidden:
 		case t.Format.Loses(&c, stored):
 			outcome = Inexact
+		case want == got && c.DataType == "float" && hasExcessDigits(after.fields[c.Name]):
+			outcome = Inexact
 		case want == got:
 		case t.Format.approximates(&c, stored[c.Name], published[c.Name]):
 			outcome = Inexact

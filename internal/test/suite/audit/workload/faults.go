@@ -47,7 +47,8 @@ func Faults() (names []string) {
 func (s situation) changesEncoding() bool {
 	return s.anyKept(func(old, c *sqlgen.Column) bool {
 		wasLost := func(r oracle.Row) bool { return s.Format.Loses(old, r) && r[c.Name] != "" }
-		return !s.changed[c.Name] && s.Format.Encoding(old) != s.Format.Encoding(c) &&
+		isUnnoticed := !s.changed[c.Name] || old.ColumnType == "bit(1)" || c.ColumnType == "bit(1)" // for cdcd verify, true equals 1
+		return isUnnoticed && s.Format.Encoding(old) != s.Format.Encoding(c) &&
 			(s.Format != oracle.Debezium || slices.ContainsFunc(s.before.Rows, wasLost))
 	})
 }
@@ -93,7 +94,9 @@ func (s situation) rewrites(old, c *sqlgen.Column) bool {
 
 // verifiesOutdatedRecords reports whether a mark may meet right records that predate DDL.
 func (s situation) verifiesOutdatedRecords() bool {
-	if !s.has(marks) || len(s.before.Rows) == 0 || (len(s.changed) > 0 && !s.topic.HasExpired()) {
+	// A FLOAT and a DOUBLE can differ although they have the same digits.
+	changesValues := s.anyColumn(func(c *sqlgen.Column) bool { return s.changed[c.Name] && !isKind(c, "float", "double") })
+	if !s.has(marks) || len(s.before.Rows) == 0 || (changesValues && !s.topic.HasExpired()) {
 		return false
 	}
 	definitions := []*oracle.Table{s.before}

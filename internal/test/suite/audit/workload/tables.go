@@ -44,7 +44,7 @@ func (g *Generator) createTables() {
 	if g.link.inKey {
 		g.link.onDelete, g.link.onUpdate = "CASCADE", "CASCADE"
 	}
-	g.expires = g.Chance(35)
+	g.expires = g.Chance(45)
 	keyType := g.of("INT", "INT", "INT", "BIGINT UNSIGNED", "VARCHAR(20) COLLATE utf8mb4_general_ci", "BINARY(4)", "DECIMAL(9,2)", "DATE", "DATETIME(3)")
 	for n := 0; n <= g.link.depth; n++ {
 		for attempt := 0; attempt < 10 && len(g.family.Tables()) == n; attempt++ {
@@ -58,7 +58,7 @@ func (g *Generator) createTables() {
 	}
 	for _, t := range g.family.Tables() {
 		s := g.defaultSession()
-		g.offer("write", propose(touch(t, inserts).in(s), s.run(g.insert(t, 8+g.Rand.IntN(12)))...))
+		g.offer("write", propose(touch(t, inserts).in(s), s.run(g.insert(t, (8+g.Rand.IntN(12))*(1+generationOf(t))))...))
 		for _, c := range t.Columns {
 			g.count("column types", c.DataType)
 		}

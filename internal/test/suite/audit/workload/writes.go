@@ -18,13 +18,18 @@ func (g *Generator) drawValue(t *oracle.Table, c sqlgen.Column) string {
 	if !slices.ContainsFunc(t.Indexes, func(ix sqlgen.Index) bool { return slices.Contains(ix.Columns, c.Name) }) {
 		return g.Value(&c)
 	}
-	switch n := g.Rand.IntN(len(words)); oracle.Kind(&c) {
+	return g.nthValue(c, g.Rand.IntN(len(words)))
+}
+
+// nthValue returns a different value for each n up to 30, if the column has a usual type for a key.
+func (g *Generator) nthValue(c sqlgen.Column, n int) string {
+	switch oracle.Kind(&c) {
 	case "integer", "decimal", "bytes":
 		return fmt.Sprint(1 + n)
 	case "enum":
 		return fmt.Sprint(1 + n%3)
 	case "text":
-		return "'" + words[n] + "'"
+		return "'" + words[n%len(words)] + strings.Repeat("2", n/len(words)) + "'"
 	case "date", "datetime", "timestamp":
 		return fmt.Sprintf("'2024-05-%02d'", 1+n)
 	}
@@ -53,8 +58,8 @@ func (g *Generator) insert(t *oracle.Table, count int) string {
 	return fmt.Sprintf("INSERT IGNORE %s (%s) VALUES %s", sqlgen.Quote(t.Name), join(columns, quoteColumn), strings.Join(rows, ", "))
 }
 
-func (g *Generator) update(t *oracle.Table, c sqlgen.Column) string {
-	return fmt.Sprintf("UPDATE IGNORE %s SET %s = %s %s", sqlgen.Quote(t.Name), quoteColumn(c), g.drawValue(t, c), g.someRows())
+func (g *Generator) update(t *oracle.Table, c sqlgen.Column, value string) string {
+	return fmt.Sprintf("UPDATE IGNORE %s SET %s = %s %s", sqlgen.Quote(t.Name), quoteColumn(c), value, g.someRows())
 }
 
 func (g *Generator) deleteRows(t *oracle.Table) string {
@@ -75,7 +80,7 @@ func (g *Generator) write(t *oracle.Table, image string) *proposal {
 	case n < 2 && !isParent:
 		return propose(touch(t, deletes).in(s), s.run(g.deleteRows(t))...)
 	case n < 6 && !c.IsGenerated() && (!isParent || !slices.Contains(t.KeyColumns(), c.Name)):
-		return propose(touch(t, updates).in(s), s.run(g.update(t, c))...)
+		return propose(touch(t, updates).in(s), s.run(g.update(t, c, g.drawValue(t, c)))...)
 	}
 	return propose(touch(t, inserts).in(s), s.run(g.insert(t, 3))...)
 }
@@ -89,8 +94,9 @@ func (g *Generator) changeParent(t *oracle.Table) *proposal {
 	if !g.link.isParent(t) || t.KeyColumns() == nil {
 		return nil
 	}
-	s, isDelete := g.drawSession(), g.Chance(40)
-	p := propose(touch(t, updates).in(s), s.run(g.update(t, *t.Column(t.KeyColumns()[0])))...)
+	s, isDelete, key := g.drawSession(), g.Chance(40), *t.Column(t.KeyColumns()[0])
+	unused := g.nthValue(key, len(words)+g.Rand.IntN(10))
+	p := propose(touch(t, updates).in(s), s.run(g.update(t, key, unused))...)
 	if isDelete {
 		p = propose(touch(t, deletes).in(s), s.run(g.deleteRows(t))...)
 	}
