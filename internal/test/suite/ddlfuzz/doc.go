@@ -30,7 +30,7 @@
 //
 // Each exception is a documented limit, and has a comment with the word "limit".
 //
-// make test runs a few sequences of a fixed seed. make test-all runs 200,000 accepted statements of
+// make test-integrations runs a few sequences of a fixed seed. make test-all runs 200,000 accepted statements of
 // a random seed on each server. CDCD_STATEMENTS sets another count, and CDCD_SHORTEN the number of
 // failures to minimize.
 package ddlfuzz

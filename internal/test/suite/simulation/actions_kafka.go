@@ -59,10 +59,11 @@ func writeWithoutMarker(w *world, table, topic string, onLost func()) {
 
 // declareLostRecords requires no report for records that precede finalize, because raft lacks their offsets.
 func declareLostRecords(w *world, d damage) {
-	if w.trace.beganBelowLevel4() {
-		d.evidence = byNothing
-	}
 	w.ledger.declare(d)
+	if w.trace.beganBelowLevel4() {
+		d.evidence, d.through = byNothing, stamp(w.ledger.finalized.Load())
+		w.ledger.declare(d)
+	}
 }
 
 func loseStateTopic(w *world, _ arguments) {

@@ -39,6 +39,9 @@ func signalPosition(w *world, args arguments) {
 	if file, offset, _ := strings.Cut(o.position, ":"); !w.db.gtids {
 		data = fmt.Sprintf(`{"binlog_filename": %q, "binlog_position": %s}`, file, offset)
 	}
+	if w.cluster.status().Phase != connector.Running { // the signal would be refused
+		return
+	}
 	w.ledger.touch("moved", "")
 	w.operator.declareMove(w.cluster.raft.stored().State.Position, o.stamp)
 	w.operator.signal("set-binlog-position", data, nil)

@@ -46,17 +46,19 @@ func (m *commitMonitor) checkCause(d damage) {
 			continue
 		}
 		trace.count("commit", "passed a cause")
-		if !m.isMarked(topic) && m.keepsOldRow(topic, d) {
+		if !m.isMarked(topic, d) && m.keepsOldRow(topic, d) {
 			trace.violate("position before its mark", "a commit has passed operation %d (%s), but raft has no mark of topic %s", d.operation, d.source, topic)
 		}
 	}
 }
 
 // isMarked also accepts the notes from which the next session derives the mark of a cascade.
-func (m *commitMonitor) isMarked(topic string) bool {
+func (m *commitMonitor) isMarked(topic string, d damage) bool {
 	set := read(m.raft, func(s *offsets.State) mark.Set { return s.Marks(connectorName).Clone() })
-	isOfTopic := func(k mark.Mark) bool { return matches(topicOf(m.settings, k.Output), topic) }
-	return slices.ContainsFunc(set.List(), isOfTopic) || set.Note("cascade-backlog") != "" || set.Note("cascade-unchecked") != ""
+	admits := func(k mark.Mark) bool {
+		return matches(topicOf(m.settings, k.Output), topic) && defectsOf(k)&d.defects != 0
+	}
+	return slices.ContainsFunc(set.List(), admits) || (d.source == "cascade" && set.Note("cascade-backlog")+set.Note("cascade-unchecked") != "")
 }
 
 // keepsOldRow reports whether the last record of some key has a state that the operation has ended.

@@ -68,7 +68,8 @@ func writeStrictly(w *world) {
 	}
 	for _, m := range w.cluster.raft.marks() {
 		// A scheduled verification may find the differences that the repair had to leave.
-		if m.Reason != mark.Verify && !slices.ContainsFunc(marks, func(old mark.Mark) bool { return old.Key == m.Key }) {
+		mayDiffer := m.Reason == mark.Verify && forecastRepair(w, topicOf(w.cluster.settings, m.Output), m.Output.Table.String()).refusal != ""
+		if !mayDiffer && !slices.ContainsFunc(marks, func(old mark.Mark) bool { return old.Key == m.Key }) {
 			w.trace.violate("mark after strict writes", "%+v", m)
 		}
 	}

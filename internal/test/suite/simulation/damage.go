@@ -53,7 +53,7 @@ type finding struct {
 type evidence int
 
 const (
-	// byReport requires a mark or a warning for each defect, and byMark too.
+	// byReport requires a mark or a warning for each defect, besides the mark of byMark.
 	byReport evidence = iota
 	// byMark requires a mark in raft if the topic finally differs from its table.
 	byMark

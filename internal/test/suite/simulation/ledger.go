@@ -28,7 +28,8 @@ type ledger struct {
 	trace    *trace
 	progress *progress
 
-	storesMarks atomic.Bool // the cluster has level 4 or higher
+	finalized   atomic.Int64 // the last operation before an upgrade to level 4 or higher
+	storesMarks atomic.Bool  // the cluster has level 4 or higher
 
 	mu          sync.Mutex
 	touches     []touch
@@ -168,6 +169,11 @@ func (l *ledger) explain(f finding) (source string, isShown bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return explain(f, l.declared, l.admitted)
+}
+
+// mayLackPosition reports whether the connector has never streamed, or the scenario has made it start over.
+func (l *ledger) mayLackPosition() bool {
+	return l.progress.lastBeforeStream() == forever || l.trace.occurred("effect", startedOver)
 }
 
 // mayLackChanges reports whether any declaration lets a topic lack a change.

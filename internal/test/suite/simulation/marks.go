@@ -92,8 +92,8 @@ func (o *observer) explainsMark(s settings, key mark.Key) bool {
 	case key.Reason == mark.Cascade && s.isOn("foreign-key") && strings.HasPrefix(table, childTable):
 		// cdcd reads foreign keys from the server, where DDL may already have changed them. The archive lacks the parent.
 		return s.isOn("archive") || had("rename", "swap", "replace", "drop", "undo")
-	case key.Reason == mark.Cascade: // if a table is added during a swap, or a reset moves into one, the copy has unknown keys
-		return had("added", "moved") && had("swap")
+	case key.Reason == mark.Cascade: // if the connector starts within a swap, or reads it from the archive, the copy has unknown keys
+		return had("added", "moved", "purge", "expire") && had("swap")
 	}
 	return false
 }
@@ -119,14 +119,18 @@ func (r *raft) marks() []mark.Mark {
 	return read(r, func(s *offsets.State) []mark.Mark { return s.Marks(connectorName).List() })
 }
 
+func defectsOf(m mark.Mark) defect {
+	if m.KeyChanged { // no later record replaces those with the old keys
+		return markRules()[m.Reason].defects | extra
+	}
+	return markRules()[m.Reason].defects
+}
+
 // markedDefects returns the defects that the marks in raft admit for a topic.
 func markedDefects(w *world, topic string) (defects defect) {
 	for _, m := range w.cluster.raft.marks() {
 		if topicOf(w.cluster.settings, m.Output) == topic {
-			defects |= markRules()[m.Reason].defects
-			if m.KeyChanged { // no later record replaces those with the old keys
-				defects |= extra
-			}
+			defects |= defectsOf(m)
 		}
 	}
 	return defects

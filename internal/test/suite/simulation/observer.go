@@ -165,7 +165,7 @@ func (o *observer) onSession(stored event.State) func(event.State) {
 	if hasInitialSnapshot(stored) || stored.Position.IsZero() && len(o.starts) > 1 {
 		o.trace.count("snapshot", "resumed")
 	}
-	if stored.Position.IsZero() && s["snapshot"] == "no_data" {
+	if stored.Position.IsZero() && s["snapshot"] == "no_data" && o.ledger.mayLackPosition() {
 		o.ledger.declare(damage{source: "contract backfill", defects: lacksRows, topic: contractTopic, through: untilCaughtUp})
 		o.ledger.declare(damage{source: "contract backfill", defects: reread, evidence: byNothing, topic: contractTopic, through: untilCaughtUp})
 		o.ledger.declare(damage{source: "snapshot=no_data", evidence: byNothing, defects: missing | unfinished, through: untilNextStart})

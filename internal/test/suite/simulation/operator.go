@@ -249,15 +249,16 @@ func (o *operator) declareMove(from event.Position, skipped stamp) {
 	o.ledger.declareRewind(skipped)
 	o.ledger.declareRisks("reset", endsSnapshots|strandsPosition, "")
 	if skipped != 0 && (from.IsZero() || skipped <= o.ledger.progress.lastBeforeStream() || o.ledger.trace.hasCause(historyGaps())) {
+		o.ledger.trace.count("effect", "reloaded")
 		o.ledger.touch("reloaded", "") // the connector takes the server's definitions, so the tables of later DDL are unknown
 	}
 	switch {
 	case skipped == 0:
-		if o.cluster.observer.trace.beganBelowLevel4() {
+		if !o.ledger.storesMarks.Load() || stamp(o.ledger.finalized.Load()) >= o.ledger.firstUndone() { // the position predates finalize
 			o.ledger.hideUndo()
 		}
 	case from.IsZero():
-		o.ledger.declare(damage{source: "start at a position", evidence: byNothing, defects: anyDefect})
+		o.ledger.declare(damage{source: "start at a position", evidence: byNothing, defects: anyDefect, through: skipped})
 	default:
 		unread := o.ledger.journal.find(func(op operation) bool { return !o.db.hasPassed(from, op.position) })
 		o.ledger.declareSkip(max(unread.stamp, setupStamp+1), skipped)
@@ -283,6 +284,8 @@ func (o *operator) setSchema(id schema.ID, from, definition string) {
 // finalize runs cdcd cluster finalize.
 func (o *operator) finalize() {
 	check(o.cluster.raft.apply(offsets.SetLevel{Level: offsets.Newest}))
-	o.ledger.storesMarks.Store(true)
+	if !o.ledger.storesMarks.Swap(true) {
+		o.ledger.finalized.Store(int64(o.ledger.journal.stamp()))
+	}
 	o.cluster.settings = must(o.cluster.settings.with(fmt.Sprintf("level=%d", offsets.Newest)))
 }

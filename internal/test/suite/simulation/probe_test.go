@@ -31,7 +31,7 @@ func TestProbe_Damage(t *testing.T) {
 		got := 100 * p.detected[kind] / max(p.planted[kind], 1)
 		t.Logf("%s: %d %% of %d", kind, got, p.planted[kind])
 		if got < want {
-			t.Errorf("%s: the checker detects %d %%, and has detected %d %%", kind, got, want)
+			t.Errorf("%s: the checker detects %d %%, want at least %d %%", kind, got, want)
 		}
 	}
 }

@@ -25,7 +25,7 @@ func refusals() map[string][]string {
 		"is complete only from":                  append(purged, earlyTarget),
 		"there is no binlog file":                purged,
 		"no longer contains its rows":            purged,
-		"no transaction committed at or after":   append(purged, noLaterRows, "lag", "rotate"),
+		"no transaction committed at or after":   append(purged, noLaterRows, "lag", "rotate", "prepare"),
 		"the old rows of the signal table":       {"level=1", "level=2"},
 		"are missing from raft":                  {"lose-data-dir", "restore-data-dir"},
 		"binlog archive":                         purged,
@@ -41,7 +41,7 @@ func refusals() map[string][]string {
 
 // historyGaps lists the causes after which the schema history cannot prove the definitions of an earlier position.
 func historyGaps() []string {
-	return []string{startedOver, "undo", "purge", "expire", "hidden-alter", "captured-ddl=on", "snapshot=recovery", "level=1", "level=2", "lose-data-dir", "restore-data-dir"}
+	return []string{startedOver, "reloaded", "undo", "purge", "expire", "hidden-alter", "captured-ddl=on", "snapshot=recovery", "level=1", "level=2", "lose-data-dir", "restore-data-dir"}
 }
 
 // These causes describe the circumstances of a command.

@@ -19,6 +19,10 @@ import (
 // repairTopics runs the printed remedy of the marks, and then repairs the damage that cdcd cannot know of.
 func repairTopics(w *world) {
 	w.repairs.manual.Store(true)
+	marked := map[string]defect{}
+	for topic := range w.cluster.settings.outputs() {
+		marked[topic] = markedDefects(w, topic)
+	}
 	repairMarked(w)
 	report := runVerify(w.operator, false)
 	if w.cluster.settings.isOn("schedule") { // a concurrent run may have seen the differences, and marked them again
@@ -36,12 +40,20 @@ func repairTopics(w *world) {
 			w.trace.count("repair", "complete")
 			f.checkRows(w, topic, table, describeResult(report.Results[i]))
 			checkUnmarked(w, topic, report.Marks)
-		case report.Results[i].Repaired > 0:
+		case !isRefused(w, report.Results[i], topic, marked[topic]):
 			w.trace.violate("repair without its refusal", "topic %s, %s: %+v", topic, f.refusal, describeResult(report.Results[i]))
 		default:
 			w.trace.count("repair", "refused: "+f.refusal)
 		}
 	}
+}
+
+// isRefused reports whether a repair has left a topic as it was, has not called a different one equal, and has
+// kept the marks of its differences.
+func isRefused(w *world, r *verify.Result, topic string, marked defect) bool {
+	differences := listDifferences(w, topic, r.Table)
+	isReported := differences == 0 || r.Skipped != "" || r.Counts.Total() > 0
+	return r.Repaired == 0 && isReported && differences&marked&^markedDefects(w, topic) == 0
 }
 
 func repairMarked(w *world) {

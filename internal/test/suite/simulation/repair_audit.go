@@ -64,7 +64,7 @@ func auditRepaired(w *world, v status.Verification, settled time.Time) {
 		return
 	}
 	// Only the operator may publish omitted rows, so their mark stays.
-	if !f.omitsRows || v.Absent == 0 {
+	if !f.omitsRows || !hasUnpublishedRow(w, topic, table) {
 		checkUnmarked(w, topic, v)
 	}
 	// A write outside the binlog may have followed the scan of a run that ended later.

@@ -66,3 +66,13 @@ func listDifferences(w *world, topic, table string) (defects defect) {
 	}
 	return defects
 }
+
+// hasUnpublishedRow reports whether a row has no record at all.
+func hasUnpublishedRow(w *world, topic, table string) bool {
+	for _, c := range rowChecks(w, topic, table) {
+		if c.records == nil && lastOf(c.history).row.exists() {
+			return true
+		}
+	}
+	return false
+}

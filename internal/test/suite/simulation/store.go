@@ -74,7 +74,7 @@ func (s *store) Session(ctx context.Context, p connector.Producer, above uint64)
 		s.session, s.pending, s.rejected = offsets.SessionID(id), nil, nil
 		if s.onSession != nil {
 			s.onStored = s.onSession(s.raft.stored().State)
-			s.commits.previous = event.Position{}
+			s.commits.previous = event.Position{} // its first commit has the position at which it starts
 		}
 		return nil
 	})

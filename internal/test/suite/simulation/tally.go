@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// tally counts the runs in which each option, action, stop, report, mark and excuse occurred.
+// tally counts the runs in which each option, action, stop, report, mark and kind of damage occurred.
 type tally map[string]int
 
 // newTally lists everything that can occur, so that a dead branch shows as 0.

@@ -15,7 +15,7 @@ import (
 // result is the outcome of one run.
 type result struct {
 	violations []violation
-	counts     map[string]int // how often each action, stop, report, mark and excuse occurred
+	counts     map[string]int // how often each action, stop, report, mark and kind of damage occurred
 	log        []string
 	// tables has a digest of the final rows of each table, and topics the verdict on each topic.
 	tables, topics map[string]string
