@@ -94,7 +94,8 @@ func (s selection) keepCurrent() {
 	}
 }
 
-// selectPublished returns the tables whose topics may have records of older definitions.
+// selectPublished returns the tables whose topics may have records of older definitions. It includes
+// unknown tables, whose last definitions locate their hidden columns.
 func (s selection) selectPublished(later []*schema.Table, captured func(schema.ID) bool) map[schema.ID]bool {
 	reused, published, dropped := map[schema.ID]bool{}, map[schema.ID]bool{}, 0
 	for _, t := range later {
@@ -104,7 +105,7 @@ func (s selection) selectPublished(later []*schema.Table, captured func(schema.I
 		switch {
 		case s.newest[t.ID] != t || s.first[t.ID] == nil || !t.IsTable():
 		case exists(t) || reused[t.ID]:
-			published[t.ID] = captured(t.ID)
+			published[t.ID] = captured(t.ID) || t.Unread != ""
 		case dropped < maxDropped && captured(t.ID):
 			published[t.ID] = true
 			dropped++

@@ -94,3 +94,12 @@ func TestCompact_BoundsDroppedTablesAndSettings(t *testing.T) {
 		t.Errorf("kept %d entries, want the marker and the newest %d", len(kept), want-1)
 	}
 }
+
+func TestCompact_KeepsLastDefinitionOfUnknownTable(t *testing.T) {
+	b := newBuilder()
+	b.run("CREATE TABLE t (a INT); ALTER TABLE t ADD secret INT; ALTER TABLE t DROP unlogged")
+	b.churn(minVersions)
+	if kept := compact(b.history, nil, func(schema.ID) bool { return false }); !slices.Contains(kept, b.history[1]) {
+		t.Error("the last known definition was deleted")
+	}
+}

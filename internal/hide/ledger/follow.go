@@ -58,7 +58,6 @@ func (l *Ledger) Follow(d schema.DDL, apply func(schema.DDL) ([]schema.Change, e
 		}
 	}
 	l.refresh()
-	l.recallLost(ids)
 	formers, maySupply := l.listFormers(arrivals), tracker.HasGiven()
 	changes, err := apply(d)
 	if err != nil || !l.policy.hidesAny() || len(ids)+len(changes) == 0 {

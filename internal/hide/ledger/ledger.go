@@ -74,8 +74,7 @@ func Open(cfg Config, history []*schema.Table, from, end event.Position) (*Ledge
 	if l.policy, err = newPolicy(cfg.Connector); err != nil {
 		return nil, err
 	}
-	l.remember(history...)
-	clear(l.vacated)
+	l.rememberHistory(history)
 	for _, t := range history {
 		if t.From != "" {
 			l.cfg.Supplied = append(slices.Clip(l.cfg.Supplied), t)
@@ -108,11 +107,26 @@ func findAhead(records []hide.Record, from, end event.Position) (map[string]bool
 	return ahead, errors.Join(err1, err2)
 }
 
+// rememberHistory updates l.known with a whole schema history.
+func (l *Ledger) rememberHistory(history []*schema.Table) {
+	l.remember(history...)
+	clear(l.vacated)
+	for _, id := range listLost(history) {
+		if t := l.reconstruct(id); t != nil {
+			l.remember(t)
+		}
+	}
+}
+
 // remember updates l.known with entries of the schema history.
 func (l *Ledger) remember(entries ...*schema.Table) {
 	for _, t := range entries {
 		switch {
-		case !t.IsTable() || t.ID.Database == "" || t.From != "" || t.Unread != "":
+		case !t.IsTable() || t.ID.Database == "" || t.From != "":
+		case t.Unread != "":
+			if last := l.removed[t.ID]; last != nil { // an unknown table may have the data that its name had
+				l.remember(last)
+			}
 		case t.Dropped:
 			l.forget(t.ID)
 		case l.policy.hidesAny() || hide.MayBeHelper(t.ID):

@@ -33,6 +33,9 @@ type stream struct {
 	marks   []string
 }
 
+// lose makes the definition of c unknown. It has no effect on the server.
+const lose = "ALTER TABLE c DROP COLUMN unlogged"
+
 const customers = "CREATE TABLE c (id INT PRIMARY KEY, name TEXT, ssn TEXT)"
 
 func newStream(t *testing.T, props string, setup ...string) *stream {
@@ -96,7 +99,9 @@ func (s *stream) loadAt(n int) (entries []*schema.Table) {
 		_, _ = server.Follow(schema.DDL{Database: "s", Statement: statement})
 	}
 	for _, d := range s.binlog[:n] {
-		_, _ = server.Follow(d)
+		if d.Statement != lose {
+			_, _ = server.Follow(d)
+		}
 	}
 	entries = server.Tables()
 	var version schema.Version
@@ -227,6 +232,7 @@ func TestLedger(t *testing.T) {
 		rename  = "ALTER TABLE c RENAME COLUMN ssn TO x"
 		swap    = "ALTER TABLE c CHANGE ssn name TEXT, CHANGE name ssn TEXT"
 		helper  = "CREATE TABLE _c_new (id INT PRIMARY KEY, name TEXT, ssn TEXT)"
+		like    = "CREATE TABLE _c_new LIKE c"
 		cutOver = "RENAME TABLE c TO _c_old, _c_new TO c"
 	)
 	// A step may end with " => " and the published columns, or " !! " and a part of the error.
@@ -324,6 +330,14 @@ func TestLedger(t *testing.T) {
 		{"staging table", `table.exclude.list=s\.d`, []string{"CREATE TABLE d LIKE c", "DROP TABLE c", "RENAME TABLE d TO c => c(name,ssn)"}, 0, ""},
 		{"excluded to used name", `table.exclude.list=s\.c`, []string{"CREATE TABLE d (id INT)", "DROP TABLE d", "RENAME TABLE c TO d !! table.exclude.list"}, 0, ""},
 		{"ordinary after load", "cdcd.helper.tables=exclude", []string{"CREATE TABLE _d_new (id INT)", "CREATE TABLE d (id INT)", "load => _d_new() c(name,ssn) d()"}, 0, ""},
+
+		{"lost", exclude, []string{lose, "unread " + rename, "load !! s.c.x"}, 0, ""},
+		{"lost and swapped", exclude, []string{lose, like, cutOver, "DROP TABLE _c_old", "unread " + rename, "load !! s.c.x"}, 0, ""},
+		{"lost, swap renames", exclude, []string{lose, like, "ALTER TABLE _c_new CHANGE ssn x TEXT", cutOver, "load => c(name)"}, 1, ""},
+		{"lost, half swapped", exclude, []string{lose, "RENAME TABLE c TO _c_old", "unread RENAME TABLE _c_old TO c", "unread " + rename, "load !! s.c.x"}, 0, ""},
+		{"lost and moved", exclude, []string{lose, "RENAME TABLE c TO d", "unread RENAME TABLE d TO e", "load !! s.e.ssn"}, 0, ""},
+		{"lost between renames", exclude, []string{rename, lose, "ALTER TABLE c CHANGE x y TEXT", "unread ALTER TABLE c CHANGE y z TEXT", "load !! s.c.z"}, 0, ""},
+		{"replaced by unknown", exclude, []string{"DROP TABLE c", "RENAME TABLE untracked.d TO c", "supply CREATE TABLE c (id INT, name TEXT, x TEXT)", "rows c !! s.c.x"}, 0, ""},
 
 		{"level 4, orphan", exclude, []string{helper, "DROP TABLE c", "restart => "}, 0, ""},
 		{"level 4, unknown", `column.exclude.list=s\.d\.ssn`, []string{"CREATE TABLE d (FROBNICATE)", "RENAME TABLE d TO e !! finalize"}, 0, ""},

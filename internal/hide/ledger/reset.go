@@ -82,8 +82,7 @@ func (l *Ledger) moveTo(history []*schema.Table) error {
 	if err := l.cfg.Tracker.Restore(history, newestVersion(history)); err != nil {
 		return err
 	}
-	l.remember(history...)
-	clear(l.vacated)
+	l.rememberHistory(history)
 	l.startHelpers(l.listTables(), false)
 	l.links.stale = true
 	l.refresh()

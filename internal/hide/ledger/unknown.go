@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"cdcd/internal/hide"
@@ -11,12 +12,16 @@ import (
 // describe returns the last known definition of a name, with its linked columns and the given ones, or nil
 // if it has none. The tracker may have lost the table, or may not track its database.
 func (l *Ledger) describe(id schema.ID, columns ...string) *schema.Table {
-	t := l.known[id]
 	for _, link := range l.links.records[id].Links {
 		if l.links.isLive(link) {
 			columns = slices.Insert(columns, 0, link.Column)
 		}
 	}
+	return withColumns(l.known[id], id, columns)
+}
+
+// withColumns returns t with the given columns, of which only the names are known. t may be nil.
+func withColumns(t *schema.Table, id schema.ID, columns []string) *schema.Table {
 	for _, column := range columns {
 		if hide.Has(t, column) {
 			continue
@@ -29,13 +34,42 @@ func (l *Ledger) describe(id schema.ID, columns ...string) *schema.Table {
 	return t
 }
 
-// recallLost makes the last definition of a vacated name stand for an unknown table that has it again.
-func (l *Ledger) recallLost(ids []schema.ID) {
-	for _, id := range ids {
-		if t := l.removed[id]; t != nil && l.cfg.Tracker.Unread()[id] != "" {
-			l.remember(t)
+// listLost returns the tables whose definitions are unknown at the end of a history.
+func listLost(history []*schema.Table) []schema.ID {
+	lost := map[schema.ID]bool{}
+	for _, t := range history {
+		if t.Unread != "" {
+			lost[t.ID] = true
+		} else if t.From == "" {
+			delete(lost, t.ID)
 		}
 	}
+	return sortIDs(slices.Collect(maps.Keys(lost)))
+}
+
+// reconstruct returns the columns that an unknown table may have, or nil. The history omits what statements
+// have revealed about it, so these are the last definition of any of its names, and its linked columns.
+func (l *Ledger) reconstruct(id schema.ID) *schema.Table {
+	t, r := l.known[id], l.links.records[id]
+	for _, former := range r.Formers {
+		if last := cmp.Or(l.known[former], l.removed[former]); t == nil && last != nil {
+			t = move{before: last, to: id}.result()
+		}
+	}
+	if t == nil && r.Formers == nil { // the links are those of an earlier table
+		return nil
+	}
+	var columns []string
+	for _, link := range r.Links {
+		hasOldName := slices.ContainsFunc(l.links.listLive(hide.Name{Table: id, Column: link.Column}), func(o hide.Link) bool {
+			x, found := findPart(t, o.Origin.Column)
+			return found && o.Origin.Table == id && len(l.listOrigins(x)) > 0
+		})
+		if l.links.isLive(link) && !hasOldName {
+			columns = append(columns, link.Column)
+		}
+	}
+	return withColumns(t, id, columns)
 }
 
 // listFormers returns the former names of each table that a statement is about to rename or copy from an
