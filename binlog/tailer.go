@@ -215,15 +215,16 @@ func (t *Tailer) connect(ctx context.Context) error {
 		return err
 	}
 	plan.abandoned = t.abandoned
-	if t.cfg.Flavor == event.MySQL && plan.request.File == "" && !t.connectedAt.IsZero() {
-		// On a reconnect, verify that the server still has the GTIDs that were read. The server
-		// may be a replica that is being restored from a backup. Until its gtid_purged is set,
-		// such a replica accepts the dump without reporting that its binlog lacks transactions.
+	verified, err := verifyFingerprint(ctx, t.cfg, t.last)
+	t.witnessPending = errors.Is(err, errWitnessPending)
+	if t.cfg.Flavor == event.MySQL && plan.request.File == "" && (t.witnessPending || !t.connectedAt.IsZero()) {
+		// Verify that the server still has the GTIDs that were read. It may be a replica that was
+		// restored from a backup after the caller's check. Such a replica accepts the dump, and
+		// silently skips the transactions that receive those GTIDs later.
 		plan.verify = event.Position{GTIDs: t.last.GTIDs}
 	}
 	var s *dumpStream
-	verified, err := verifyFingerprint(ctx, t.cfg, t.last)
-	if t.witnessPending = errors.Is(err, errWitnessPending); err == nil || t.witnessPending {
+	if err == nil || t.witnessPending {
 		t.last.Fingerprint = verified
 		s, err = openDump(ctx, t.cfg, plan)
 	}
