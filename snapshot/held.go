@@ -170,15 +170,17 @@ func (s *rowFilter) remainingRows() (out []*event.Rows) {
 			c.after = nil
 		}
 		if c.before != nil || c.after != nil {
-			out = s.appendChange(out, c, s.rows.Skipped+i)
+			out = s.appendChange(out, c, i)
 		}
 	}
 	return out
 }
 
-// appendChange adds c, whose source.row is number, to the last of the given row events if it is
-// the next row and has the same operation. Otherwise it appends a new event.
-func (s *rowFilter) appendChange(out []*event.Rows, c rowChange, number int) []*event.Rows {
+// appendChange adds c, the rest of change i, to the last of the given row events if it is the next
+// row and has the same operation. Otherwise it appends a new event. Each change has an equal share
+// of the original event's size.
+func (s *rowFilter) appendChange(out []*event.Rows, c rowChange, i int) []*event.Rows {
+	number, size := s.rows.Skipped+i, (s.rows.Size+i)/len(s.changes) // adding i distributes the remainder
 	op := event.Update
 	switch {
 	case c.before == nil:
@@ -189,11 +191,12 @@ func (s *rowFilter) appendChange(out []*event.Rows, c rowChange, number int) []*
 	if n := len(out); n > 0 && out[n-1].Op == op {
 		if r := out[n-1].Reader.(*changeReader); out[n-1].Skipped+len(r.remaining) == number {
 			r.remaining = append(r.remaining, c)
+			out[n-1].Size += size
 			return out
 		}
 	}
 	rows := *s.rows
-	rows.Op, rows.Skipped, rows.Reader = op, number, &changeReader{remaining: []rowChange{c}}
+	rows.Op, rows.Skipped, rows.Size, rows.Reader = op, number, size, &changeReader{remaining: []rowChange{c}}
 	return append(out, &rows)
 }
 
