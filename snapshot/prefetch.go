@@ -156,6 +156,7 @@ func (w *worker) queryGroup(ctx context.Context, g *tableGroup) (response groupR
 	var query strings.Builder
 	query.WriteString("SAVEPOINT cdcd;SELECT UNIX_TIMESTAMP()")
 	for _, t := range g.tables {
+		t.locked.Store(true)
 		query.WriteString(t.prefetchStatements(w.reader.cfg.prefetchLimit(t)))
 	}
 	err = w.session.(multiSession).StreamAll(ctx, query.String(), response.addRow, response.endResult)

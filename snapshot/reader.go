@@ -229,6 +229,10 @@ func (r *Reader) receiveBatch(ctx context.Context) error {
 		if errors.Is(r.err, io.EOF) { // a closed connection, not the end of the snapshot
 			return fmt.Errorf("%w: %v", io.ErrUnexpectedEOF, r.err) //nolint:errorlint // callers would mistake io.EOF for a complete snapshot
 		}
+		if errors.Is(r.err, ErrOld) && r.final != nil && r.throttling.wouldRestart.Load() {
+			r.flushFinal(event.LastOfTable) // the next view would otherwise read the whole table again
+			return nil
+		}
 		if r.err != nil {
 			return r.err
 		}

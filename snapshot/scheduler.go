@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"cdcd/event"
 	"cdcd/schema"
@@ -19,6 +20,7 @@ type table struct {
 	first   bool        // this is the first table of the snapshot
 	last    bool        // this is the last table of the snapshot or of its change topics, or is prefetched with it
 	group   *tableGroup // nil if the table is not prefetched
+	locked  atomic.Bool // a worker has taken the table's metadata lock in this view
 
 	// The following fields are guarded by scheduler.mu.
 	parts    []*part // the key ranges in order; nil until the table is split

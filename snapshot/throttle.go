@@ -15,6 +15,8 @@ type throttleState struct {
 	// A snapshot might never complete if it renewed its view before the view has advanced, or
 	// while a new view would restart a table.
 	advanced, wouldRestart atomic.Bool
+	// readsRestartable is like wouldRestart, but omits a table whose rows have all arrived.
+	readsRestartable atomic.Bool
 	// needsRow means that a keyless table's Kafka transaction stays open until another row
 	// arrives; see Reader.final.
 	needsRow atomic.Bool
@@ -32,6 +34,7 @@ func (r *Reader) updateThrottleState(b *batch) {
 	}
 	s.restartable = slices.DeleteFunc(s.restartable, (*table).isRead)
 	s.wouldRestart.Store(slices.ContainsFunc(s.restartable, func(t *table) bool { return t.started }))
+	s.readsRestartable.Store(slices.ContainsFunc(s.restartable, func(t *table) bool { return t.started && t.openParts > 0 }))
 	s.advanced.Store(r.progress != r.cfg.Progress)
 	s.needsRow.Store(r.final != nil && r.final.part.table.started && r.cfg.isAtomic(r.final.part.table.keyed))
 }

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -17,7 +16,6 @@ import (
 	"cdcd/event"
 	"cdcd/internal/base/largebuf"
 	"cdcd/internal/base/throttle"
-	"cdcd/schema"
 )
 
 const (
@@ -133,23 +131,6 @@ func (w *worker) withMetadataLock(ctx context.Context, t *table, do func(create 
 	}
 	_, err = w.session.Query(ctx, rollbackToSavepoint)
 	return err
-}
-
-// lockTable takes a table's metadata lock, and returns the result of SHOW CREATE TABLE. On MariaDB, it can
-// wait behind DDL that waits for another worker's view. The server does not detect that deadlock, so
-// a wait of the view's maximum age returns ErrOld.
-func (w *worker) lockTable(ctx context.Context, t *table) ([][]sql.NullString, error) {
-	if cfg := &w.reader.cfg; cfg.Renew > 0 && len(cfg.Sessions) > 1 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, cfg.Renew, ErrOld)
-		defer cancel()
-	}
-	name := schema.Backquoted(t.Table.Table.ID)
-	rows, err := w.session.Query(ctx, "SAVEPOINT cdcd;SELECT 1 FROM "+name+" LIMIT 0;"+schema.ShowCreate+name)
-	if err != nil && errors.Is(context.Cause(ctx), ErrOld) {
-		return nil, ErrOld
-	}
-	return rows, err
 }
 
 // Definition extracts the statement from the result of SHOW CREATE TABLE. Any error wraps
