@@ -22,6 +22,8 @@ type oneTopic struct{ changeTopics }
 
 func (oneTopic) Topic(*schema.Table, mark.Output) string { return "all" }
 
+func (oneTopic) Unverifiable(*schema.Table, mark.Output) string { return "" }
+
 // playStep applies an event to table a, or captures a list of tables.
 func playStep(t *testing.T, s *Scheduler, step string) {
 	t.Helper()
@@ -104,5 +106,33 @@ func TestConfirm_ChecksOriginOfKeys(t *testing.T) {
 				t.Errorf("%s: got %+v, %v; want %q", steps, r.wait, err, want)
 			}
 		})
+	}
+}
+
+// A table is briefly absent during a swap, which makes its marks unverifiable.
+func TestRecordResult_KeepsUnverifiableMarksDue(t *testing.T) {
+	a := outputNamed("a")
+	table := &schema.Table{ID: a.Table}
+	for name, c := range map[string]struct {
+		atStart, atEnd *schema.Table
+		want           handled
+	}{
+		"present":             {table, table, handled{Identity: "id", Through: 9}},
+		"absent at the start": {nil, table, handled{}},
+		"absent at the end":   {table, nil, handled{}},
+	} {
+		marks := mark.NewRecorder(mark.Config{Scope: oneTopic{}, Logger: zap.NewNop()})
+		s := New(Config{Host: Host{Node: NewNode(NodeConfig{})}, Marks: marks})
+		s.cfg.Identity = "id"
+		playStep(t, s, "tables=a")
+		marks.Add(mark.Cause{Reason: mark.Values, Outputs: []mark.Output{a}, Position: "0-1-1"}, "test")
+		marks.SetTable(a.Table, c.atStart)
+		r := &run{Scheduler: s, job: job{output: a}, marks: marks.MarksOf(a), repairs: true, report: &verify.Report{Results: []*verify.Result{{}}}}
+		marks.SetTable(a.Table, c.atEnd)
+		var rec record
+		r.recordResult(&rec, 9)
+		if rec.Handled != c.want {
+			t.Errorf("%s: got %+v, want %+v", name, rec.Handled, c.want)
+		}
 	}
 }
