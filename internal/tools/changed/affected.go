@@ -65,7 +65,9 @@ func (m module) changedCode(files []string) map[string]bool {
 // includeAny reports whether the inputs include one of the files or packages.
 func (in inputs) includeAny(files []string, packages map[string]bool) bool {
 	return slices.ContainsFunc(in.packages, func(dir string) bool { return packages[dir] }) ||
-		slices.ContainsFunc(files, func(file string) bool { return hasAnyPrefix(file, in.prefixes...) })
+		slices.ContainsFunc(files, func(file string) bool {
+			return hasAnyPrefix(file, in.prefixes...) || (in.mutants && path.Base(file) == "mutations_test.go")
+		})
 }
 
 // chooseTargets returns the make targets that check the changed files.

@@ -91,6 +91,9 @@ func TestAffectedBy_Repository(t *testing.T) {
 	for _, c := range []struct{ file, affected, unaffected string }{
 		{"cmd/cdcd/main.go", "internal/test/suite/e2e", "binlog"},
 		{"digits/new_test.go", "internal/test/lint/layers", "internal/test/suite/e2e"},
+		{"offsets/mutations_test.go", "internal/test/suite/clustertest", "internal/test/suite/e2e"},
+		{"binlog/mutations_test.go", "internal/test/suite/chaos", "connector"},
+		{"internal/prune/mutations_test.go", "internal/test/suite/simulation", "binlog"},
 		{"docs/reference/properties.md", "connector/property", "retry"},
 		{"testdata/golden/new/events.jsonl", "sink/format", "retry"},
 		{"cluster/testdata/format2.tar.gz", "daemon", "sink/kafka"},

@@ -14,13 +14,14 @@ import (
 type inputs struct {
 	packages []string // directories of the imported or built packages
 	prefixes []string // prefixes of the embedded or opened files
+	mutants  bool     // the files build a mutant, which compiles the mutations of other packages
 }
 
 // anyFile is the prefix of every file.
 const anyFile = ""
 
 func (in inputs) plus(other inputs) inputs {
-	return inputs{slices.Concat(in.packages, other.packages), slices.Concat(in.prefixes, other.prefixes)}
+	return inputs{slices.Concat(in.packages, other.packages), slices.Concat(in.prefixes, other.prefixes), in.mutants || other.mutants}
 }
 
 // declaredInputs returns the actual inputs of some files that seem to depend on [anyFile]. A
@@ -49,6 +50,7 @@ func parseInputs(name string, source []byte) (inputs, error) {
 			in.packages = append(in.packages, dir)
 		}
 	}
+	in.mutants = strings.HasPrefix(name, "internal/test/suite/") && slices.Contains(in.packages, "internal/test/oracle/mutant")
 	patterns := findEmbedPatterns(file)
 	if isTestFile(name) || hasAnyPrefix(name, "internal/test/", "internal/tools/") { // the product opens no file of the repository
 		patterns = append(patterns, findOutsidePaths(file)...)
