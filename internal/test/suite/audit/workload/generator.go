@@ -62,7 +62,7 @@ var moves = []move{
 	{"pt-online-schema-change", 4, (*Generator).alterWithPercona},
 	{"gh-ost's statements", 22, (*Generator).alterLikeGhost},
 	{"partial row image", 6, (*Generator).writePartialImage},
-	{"cascade", 60, (*Generator).changeParent},
+	{"cascade", 80, (*Generator).changeParent},
 	{"TRUNCATE", 3, (*Generator).truncate},
 	{"rename", 3, (*Generator).rename},
 	{"dump reload", 3, (*Generator).reloadDump},
@@ -88,7 +88,7 @@ func (g *Generator) Play(r Round) {
 		return
 	}
 	for _, t := range g.family.Tables() {
-		if g.expires && g.Chance(40) {
+		if g.expires && g.Chance(60) {
 			g.offer("expiry", g.expire(t))
 		}
 		for range g.Rand.IntN(3) {

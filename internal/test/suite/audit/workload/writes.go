@@ -89,12 +89,17 @@ func (g *Generator) writePartialImage(t *oracle.Table) *proposal {
 	return g.write(t, g.of("MINIMAL", "NOBLOB"))
 }
 
-// changeParent deletes parents, or changes their keys.
+// changeParent deletes parents, or changes their keys. For a table without children, it changes that table's parent.
 func (g *Generator) changeParent(t *oracle.Table) *proposal {
+	for _, other := range g.family.Tables() {
+		if !g.link.isParent(t) && generationOf(other) == g.link.depth-1 {
+			t = other
+		}
+	}
 	if !g.link.isParent(t) || t.KeyColumns() == nil {
 		return nil
 	}
-	s, isDelete, key := g.drawSession(), g.Chance(40), *t.Column(t.KeyColumns()[0])
+	s, isDelete, key := g.drawSession(), g.Chance(30), *t.Column(t.KeyColumns()[0])
 	unused := g.nthValue(key, len(words)+g.Rand.IntN(10))
 	p := propose(touch(t, updates).in(s), s.run(g.update(t, key, unused))...)
 	if isDelete {
