@@ -166,7 +166,7 @@ func TestMarks_Cascades(t *testing.T) {
 			m.run(cfg, func() {
 				check("UPDATE $root SET v = 'x'; UPDATE middle SET p = 4 WHERE id = 3; UPDATE c1 SET p = 2 WHERE id = 3", "")
 				check("DELETE FROM $root WHERE id = 1", "c1:cascade c3:cascade")
-				check("UPDATE $root SET v = 'y', id = IF(id = 3, 30, id)", "c3:cascade")
+				check("UPDATE $root SET v = 'y', id = IF(id = 3, 30, id)", "c3:cascade c9:cascade")
 				check("SET foreign_key_checks = 0; DELETE FROM $root WHERE id = 9; SET foreign_key_checks = 1", "")
 				check("ALTER TABLE $root ADD w INT FIRST; UPDATE $root SET w = 1", "")
 				check("ALTER TABLE middle CHANGE id k INT NOT NULL; RENAME TABLE middle TO renamed; UPDATE renamed SET p = 5", "")

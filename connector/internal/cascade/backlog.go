@@ -170,7 +170,7 @@ func (w *Watch) checkBacklog() {
 	}
 	for id := range w.unreadable {
 		if len(w.changes) > 0 {
-			w.mark(w.newCascade(append(w.findOwn(id), w.graph.findReachable(id)...), "a change"+mayHaveCascaded+adviseGrant(id)))
+			w.mark(w.newCascade(append(w.findOwn(id), w.findDamagedBelow(id)...), "a change"+mayHaveCascaded+adviseGrant(id)))
 		}
 	}
 }
@@ -180,9 +180,9 @@ func (w *Watch) checkChanges(id schema.ID, c changes) {
 		c = c.resolve(w.definitions[id])
 	}
 	updated := slices.DeleteFunc(slices.Clone(w.graph[id]), func(e *edge) bool { return !c.AnyColumn && (c.Columns == nil || !e.refersToAny(c.Columns)) })
-	tables := w.graph.findChanged(false, updated...)
+	tables := w.findDamaged(false, updated...)
 	if c.Deleted {
-		tables = append(tables, w.graph.findChanged(true, w.graph[id]...)...)
+		tables = append(tables, w.findDamaged(true, w.graph[id]...)...)
 	}
 	w.mark(w.newCascade(tables, "a change in "+id.String()+mayHaveCascaded))
 }

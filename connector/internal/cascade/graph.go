@@ -16,16 +16,16 @@ type edge struct {
 // graph holds the foreign keys that refer to each parent.
 type graph map[schema.ID][]*edge
 
-// findChanged returns the tables that may change if a row that the given keys refer to is deleted, or
-// gets other values in the referenced columns.
-func (g graph) findChanged(deleted bool, keys ...*edge) (tables []schema.ID) {
+// walk visits the tables that may change if a row that the given keys refer to is deleted, or gets other
+// values in the referenced columns. removes is false if their rows are updated. A table may be visited repeatedly.
+func (g graph) walk(deleted bool, keys []*edge, visit func(child schema.ID, removes bool)) {
 	type step struct {
 		*edge
 		deleted bool
 	}
 	seen := map[step]bool{}
-	var visit func(step)
-	visit = func(s step) {
+	var follow func(step)
+	follow = func(s step) {
 		action := s.OnUpdate
 		if s.deleted {
 			action = s.OnDelete
@@ -33,24 +33,26 @@ func (g graph) findChanged(deleted bool, keys ...*edge) (tables []schema.ID) {
 		if action == "" || seen[s] {
 			return
 		}
-		if seen[s] = true; !slices.Contains(tables, s.child) {
-			tables = append(tables, s.child)
-		}
+		seen[s] = true
+		removes := s.deleted && action == "CASCADE"
+		visit(s.child, removes)
 		for _, next := range g[s.child] {
-			if deletes := s.deleted && action == "CASCADE"; deletes || next.refersToAny(s.Columns) {
-				visit(step{next, deletes})
+			if removes || next.refersToAny(s.Columns) {
+				follow(step{next, removes})
 			}
 		}
 	}
 	for _, e := range keys {
-		visit(step{e, deleted})
+		follow(step{e, deleted})
 	}
-	return tables
 }
 
 // findReachable returns the tables that any change of a parent may change.
-func (g graph) findReachable(parent schema.ID) []schema.ID {
-	return append(g.findChanged(true, g[parent]...), g.findChanged(false, g[parent]...)...)
+func (g graph) findReachable(parent schema.ID) (tables []schema.ID) {
+	for _, deleted := range []bool{true, false} {
+		g.walk(deleted, g[parent], func(child schema.ID, _ bool) { tables = append(tables, child) })
+	}
+	return tables
 }
 
 func (e *edge) refersToAny(columns []string) bool {

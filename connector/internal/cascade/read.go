@@ -144,7 +144,7 @@ func (w *Watch) handleFailure() {
 	}
 	var tables []schema.ID
 	for id := range w.pending {
-		tables = append(append(tables, id), w.graph.findReachable(id)...)
+		tables = append(append(tables, id), w.findDamagedBelow(id)...)
 	}
 	w.mark(w.newCascade(tables, "changes may have cascaded, and cdcd cannot read the foreign keys; see the log"))
 }

@@ -155,7 +155,7 @@ func (w *Watch) checkNewAncestors(subject schema.ID, dropped []string, renames [
 
 // markMissed marks the descendants of a table, including those that are still unread, and more tables.
 func (w *Watch) markMissed(id schema.ID, more ...schema.ID) {
-	w.mark(w.newCascade(append(w.graph.findReachable(id), more...), "changes may have cascaded through a foreign key that DDL changed before cdcd could read it"))
+	w.mark(w.newCascade(append(w.findDamagedBelow(id), more...), "changes may have cascaded through a foreign key that DDL changed before cdcd could read it"))
 	if len(w.pending) > 0 && !w.dormant {
 		w.setChanges(id, changes{Deleted: true, AnyColumn: true})
 	}

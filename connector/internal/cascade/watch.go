@@ -129,6 +129,22 @@ func (w *Watch) addKey(child schema.ID, k schema.ForeignKey) (isNew bool) {
 	return isNew
 }
 
+// findDamaged returns the tables of [graph.walk], without those that only lose rows which their topics are
+// meant to keep.
+func (w *Watch) findDamaged(deleted bool, keys ...*edge) (tables []schema.ID) {
+	w.graph.walk(deleted, keys, func(child schema.ID, removes bool) {
+		if !removes || !w.cfg.Connector.Filter.OutlivesRows(child) {
+			tables = append(tables, child)
+		}
+	})
+	return tables
+}
+
+// findDamagedBelow is like findDamaged for any change of a parent.
+func (w *Watch) findDamagedBelow(parent schema.ID) []schema.ID {
+	return append(w.findDamaged(true, w.graph[parent]...), w.findDamaged(false, w.graph[parent]...)...)
+}
+
 func (w *Watch) newCascade(tables []schema.ID, text string) binlog.Cascade {
 	c, seen := binlog.Cascade{Text: text}, map[schema.ID]bool{}
 	for _, id := range tables {
@@ -160,7 +176,7 @@ func (w *Watch) findUnarchived() binlog.Cascade {
 	var hidden []schema.ID
 	for parent := range w.graph {
 		if !w.cfg.Logged && !w.cfg.Connector.Filter.Table(parent) {
-			hidden = append(hidden, w.graph.findReachable(parent)...)
+			hidden = append(hidden, w.findDamagedBelow(parent)...)
 		}
 	}
 	return w.newCascade(hidden, "changes may have cascaded from an uncaptured table, whose rows the binlog archive lacks")
@@ -206,20 +222,20 @@ func (w *Watch) newParent(id schema.ID, t *schema.Table) *binlog.Parent {
 			p.Updates = append(p.Updates, c)
 		}
 	}
-	deleted, hint := w.graph.findChanged(true, w.graph[id]...), ""
+	deleted, hint := w.findDamaged(true, w.graph[id]...), ""
 	if w.unreadable[id] {
 		hint = adviseGrant(id)
 	}
 	for _, e := range w.graph[id] {
 		if t != nil || !w.pending[id] { // otherwise the update joins the backlog
-			addUpdate(w.graph.findChanged(false, e), e.findReferenced(t), hint)
+			addUpdate(w.findDamaged(false, e), e.findReferenced(t), hint)
 		}
 	}
 	for hidden := range w.unreadable { // it may refer to the primary key of any table but its descendants
 		own, below := w.findOwn(hidden), w.graph.findReachable(hidden)
 		if (own != nil || hidden != id && len(below) > 0) && !slices.Contains(below, id) {
-			deleted, hint = slices.Concat(deleted, own, below), adviseGrant(hidden)
-			addUpdate(append(own, w.graph.findChanged(false, w.graph[hidden]...)...), new(edge).findReferenced(t), hint)
+			deleted, hint = slices.Concat(deleted, own, w.findDamagedBelow(hidden)), adviseGrant(hidden)
+			addUpdate(append(own, w.findDamaged(false, w.graph[hidden]...)...), new(edge).findReferenced(t), hint)
 		}
 	}
 	p.Delete = w.newCascade(deleted, "a delete in "+text+hint)

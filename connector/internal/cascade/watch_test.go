@@ -33,10 +33,10 @@ type fixture struct {
 	t *testing.T
 }
 
-func runCase(t *testing.T, name string, steps func(*fixture)) {
+func runCase(t *testing.T, name string, steps func(*fixture), properties ...string) {
 	t.Helper()
 	t.Run(name, func(t *testing.T) {
-		cfg, _, err := config.Parse("shop", configtest.Shop("table.include.list", "d.[pcg]"))
+		cfg, _, err := config.Parse("shop", configtest.Shop(append(properties, "table.include.list", "d.[pcg]")...))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -216,6 +216,29 @@ func TestWatch_Backlog(t *testing.T) {
 		f.handleFailure()
 		f.wantMarks("c", "g")
 	})
+}
+
+// A topic that keeps removed rows must still have the values of the others.
+func TestWatch_RetainedRows(t *testing.T) {
+	for name, c := range map[string]struct {
+		onDelete string
+		changed  []bool
+		want     []string
+	}{
+		"removed rows":   {"CASCADE", nil, []string{"g"}},
+		"cleared column": {"SET NULL", nil, []string{"c"}},
+		"changed column": {"CASCADE", []bool{true}, []string{"c"}},
+	} {
+		runCase(t, name, func(f *fixture) {
+			f.change("p", c.changed...)
+			f.merge(&result{position: position(100), keys: advice.CascadingKeys{
+				table("p"): nil,
+				table("c"): {{Columns: []string{"x"}, Parent: table("p"), Referenced: []string{"id"}, OnDelete: c.onDelete, OnUpdate: "CASCADE"}},
+				table("g"): {{Columns: []string{"x"}, Parent: table("c"), Referenced: []string{"id"}, OnDelete: "CASCADE"}},
+			}})
+			f.wantMarks(c.want...)
+		}, "cdcd.repair.exclude.list", "d.c")
+	}
 }
 
 func TestWatch_Unreadable(t *testing.T) {

@@ -30,11 +30,10 @@ func (s *Scope) Outputs(t *schema.Table, reason mark.Reason) (outputs []mark.Out
 	if !routing.PublishesRows(s.cfg.Filter, t.ID) || (isHelper(t.ID) && !s.cfg.Filter.Lineage().IsOrdinary(t.ID)) {
 		return nil
 	}
-	removes := reason == mark.Removed || reason == mark.Cascade
-	if removes && s.cfg.Filter.OutlivesRows(t.ID) {
+	if reason == mark.Removed && s.cfg.Filter.OutlivesRows(t.ID) {
 		return nil
 	}
-	onlyRows := removes || reason == mark.Values // a published event stays valid if its row changes
+	onlyRows := reason == mark.Removed || reason == mark.Cascade || reason == mark.Values // a published event stays valid if its row changes
 	if s.cfg.Filter.HasChangeTopic(t.ID) && (!onlyRows || !s.isOutbox(t.ID)) {
 		outputs = append(outputs, mark.Output{Table: t.ID})
 	}

@@ -57,7 +57,7 @@ func moveParent(w *world, args arguments) {
 		return
 	}
 	mayOmit := w.scenario.mentions("snapshot=no_data", "snapshot=recovery", "rename", "replace", "swap")
-	if w.db.flavor == event.MariaDB && ((mayOmit && avoids(w, cascadedKey)) || (w.scenario.settings.keepsKeys(child) && avoids(w, retainedCascade))) {
+	if w.db.flavor == event.MariaDB && mayOmit && avoids(w, cascadedKey) {
 		return
 	}
 	// A new version keeps the states of each row distinct.

@@ -28,14 +28,12 @@ const (
 	unknownDefinition = "unknown-definition"
 	// cascadedKey is a key that a cascade has moved, and that a repair deletes without adding the new one.
 	cascadedKey = "cascaded-key"
-	// retainedCascade is a key that a cascade adds without a mark, because the table is in cdcd.repair.exclude.list.
-	retainedCascade = "retained-cascade"
 )
 
 func knownFaults() []string {
 	return []string{
 		purgedRestore, undoneDefinition, hangingState, missingFingerprint, keylessRecords, expiredMark,
-		filteredDeletes, renamedRows, unknownDefinition, cascadedKey, retainedCascade,
+		filteredDeletes, renamedRows, unknownDefinition, cascadedKey,
 	}
 }
 
