@@ -65,3 +65,57 @@ func TestLockTable_EndsView(t *testing.T) {
 		})
 	}
 }
+
+// blockedGroupSession never answers a prefetch.
+type blockedGroupSession struct{ served }
+
+func (blockedGroupSession) StreamAll(ctx context.Context, _ string, _ func([]byte) error, _ func(int)) error {
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+func TestPrefetch_LockWaitEndsView(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := blockedGroupSession{served{"a": 1, "b": 1}}
+		ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
+		defer cancel()
+		_, err := new(throttledRun).readView(ctx, Config{
+			Progress: beginning("a", "b").WithView(event.View{}, nil), Tables: []Table{{Table: of("a")}, {Table: of("b")}},
+			Sessions: []Session{s, s}, Renew: time.Minute,
+		})
+		if !errors.Is(err, ErrOld) {
+			t.Errorf("got %v, want %v", err, ErrOld)
+		}
+	})
+}
+
+// No later view has a row for a change topic, so this one must mark the last.
+func TestLockTable_KeepsLastMarker(t *testing.T) {
+	for want, outputs := range map[event.Snapshot]*Outputs{event.LastRow: {{Name: "contract", Writes: func(event.Op, []event.Value, []event.Value) bool { return true }}}, event.LastOfTable: nil} {
+		synctest.Test(t, func(t *testing.T) {
+			s := &blockedSession{served: served{"a": 5000, "z": 1}}
+			r, err := Open(t.Context(), Config{
+				Progress: beginning("a", "z").WithView(event.View{}, nil), Tables: []Table{{Table: of("a")}, {Table: of("z"), Outputs: outputs}},
+				Sessions: []Session{s, s}, Renew: time.Minute, Same: func(*schema.Table, string) (bool, error) { return true, nil },
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer r.Close()
+			var last event.Snapshot
+			for err == nil {
+				var item event.Item
+				item, err = r.Next(t.Context())
+				switch item := item.(type) {
+				case *event.Rows:
+					last = item.Meta.Snapshot
+				case event.Commit:
+					r.Durable(item.Snapshot)
+				}
+			}
+			if !errors.Is(err, ErrOld) || last != want {
+				t.Errorf("got %v after the marker %v, want %v", err, last, want)
+			}
+		})
+	}
+}

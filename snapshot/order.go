@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cdcd/event"
+	"cdcd/schema"
 )
 
 // handleBatch processes a batch of rows from a worker.
@@ -57,6 +58,19 @@ func (r *Reader) flushFinal(last event.Snapshot) {
 	for _, b := range deferred {
 		r.handleBatch(b)
 	}
+}
+
+// chooseFinalMarker returns the source.snapshot value for the last row of r.final if the view ends early.
+func (r *Reader) chooseFinalMarker() event.Snapshot {
+	t, complete := r.final.part.table, map[schema.ID]bool{}
+	for _, p := range r.progress.Tables {
+		complete[p.ID] = p.IsComplete() || p.ID == t.Table.Table.ID
+	}
+	hasLaterRows := func(other Table) bool { return !complete[other.Table.ID] && !other.Outputs.ContractsOnly() }
+	if t.Outputs.ContractsOnly() || slices.ContainsFunc(r.cfg.Tables, hasLaterRows) {
+		return event.LastOfTable
+	}
+	return event.LastRow
 }
 
 // completeTable is called when all rows of a table have arrived. It normally holds back the

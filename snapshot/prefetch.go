@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-mysql-org/go-mysql/mysql"
@@ -156,10 +157,14 @@ func (w *worker) queryGroup(ctx context.Context, g *tableGroup) (response groupR
 	var query strings.Builder
 	query.WriteString("SAVEPOINT cdcd;SELECT UNIX_TIMESTAMP()")
 	for _, t := range g.tables {
-		t.locked.Store(true)
 		query.WriteString(t.prefetchStatements(w.reader.cfg.prefetchLimit(t)))
 	}
-	err = w.session.(multiSession).StreamAll(ctx, query.String(), response.addRow, response.endResult)
+	err = w.reader.awaitLocks(ctx, g.tables, func(ctx context.Context, received *atomic.Bool) error {
+		return w.session.(multiSession).StreamAll(ctx, query.String(), func(packet []byte) error {
+			received.Store(true)
+			return response.addRow(packet)
+		}, response.endResult)
+	})
 	if _, rejected := errors.AsType[*mysql.MyError](err); rejected {
 		// Some errors, such as a deadlock, end the transaction and its consistent view. The
 		// savepoint exists only if the transaction is still open.

@@ -26,12 +26,12 @@ func (s slowSession) Stream(ctx context.Context, query string, row func([]byte) 
 }
 
 func (s slowSession) StreamAll(_ context.Context, statements string, row func([]byte) error, end func(int)) error {
-	virtual.Sleep(s.prefetchTime)
 	results := [][]byte{packet("1")}
 	for range strings.Count(statements, rollbackToSavepoint) {
 		results = append(results, make([]byte, groupRowBytes+1), packet("t", "CREATE"))
 	}
 	for _, result := range results {
+		virtual.Sleep(s.prefetchTime / time.Duration(len(results)))
 		if err := row(result); err != nil {
 			return err
 		}

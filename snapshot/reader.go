@@ -230,7 +230,7 @@ func (r *Reader) receiveBatch(ctx context.Context) error {
 			return fmt.Errorf("%w: %v", io.ErrUnexpectedEOF, r.err) //nolint:errorlint // callers would mistake io.EOF for a complete snapshot
 		}
 		if errors.Is(r.err, ErrOld) && r.final != nil && r.throttling.wouldRestart.Load() {
-			r.flushFinal(event.LastOfTable) // the next view would otherwise read the whole table again
+			r.flushFinal(r.chooseFinalMarker()) // the next view would otherwise read the whole table again
 			return nil
 		}
 		if r.err != nil {
