@@ -47,6 +47,25 @@ func Dir() (string, error) {
 	return filepath.Join(dir, "cdcd"), err
 }
 
+// SaveFailure writes a file that describes a failed test, and returns its path. The directory is
+// $CDCD_FAILED, or else "failed" in the cache.
+func SaveFailure(name, text string) (path string, err error) {
+	dir := os.Getenv("CDCD_FAILED")
+	if dir == "" {
+		if dir, err = Dir(); err != nil {
+			return "", err
+		}
+		dir = filepath.Join(dir, "failed")
+	}
+	if path, err = filepath.Abs(filepath.Join(dir, name)); err != nil {
+		return "", err
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return "", err
+	}
+	return path, os.WriteFile(path, []byte(text), 0o644)
+}
+
 // Get returns the item's cache entry, building it first if necessary. If several processes call
 // Get concurrently, one builds the item and the others wait. Get refuses an integration in a
 // tier that uses none, even if it is cached.

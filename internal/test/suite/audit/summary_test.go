@@ -3,8 +3,6 @@ package audit
 import (
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -48,15 +46,8 @@ func (y *tally) countComparisons(o observation, compared map[string]oracle.Compa
 // saveFailure writes a file for a failure, and returns its path.
 func saveFailure(t *testing.T, name, text string) string {
 	t.Helper()
-	dir := os.Getenv("CDCD_FAILED")
-	if dir == "" {
-		cache, err := fetch.Dir()
-		must(t, err)
-		dir = filepath.Join(cache, "failed")
-	}
-	path := filepath.Join(dir, "audit-"+name)
-	must(t, os.MkdirAll(dir, 0o755))
-	must(t, os.WriteFile(path, []byte(text), 0o644))
+	path, err := fetch.SaveFailure("audit-"+name, text)
+	must(t, err)
 	return path
 }
 

@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"cmp"
 	"fmt"
 	"hash/crc32"
 	"os"
@@ -12,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"cdcd/internal/test/env/fetch"
 )
 
 const (
@@ -59,14 +60,14 @@ func saveFailure(t *testing.T, name string, s scenario, r result) string {
 
 // saveScenario writes NAME.txt and NAME.log, and returns their location. If that fails, it returns the scenario.
 func saveScenario(name string, s scenario, log string) string {
-	cache, _ := os.UserCacheDir()
-	dir := cmp.Or(os.Getenv("CDCD_FAILED"), filepath.Join(cmp.Or(cache, os.TempDir()), "cdcd", "failed"))
-	path := must(filepath.Abs(filepath.Join(dir, name)))
-	err := cmp.Or(os.MkdirAll(dir, 0o755), os.WriteFile(path+".txt", []byte(s.String()), 0o644), os.WriteFile(path+".log", []byte(log+"\n"), 0o644))
+	path, err := fetch.SaveFailure(name+".txt", s.String())
+	if err == nil {
+		_, err = fetch.SaveFailure(name+".log", log+"\n")
+	}
 	if err != nil {
 		return fmt.Sprintf("not saved: %v\n%s", err, s)
 	}
-	return path + ".txt (and .log)"
+	return path + " (and .log)"
 }
 
 // describe returns the log and the first violations of a run.
