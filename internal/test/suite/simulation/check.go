@@ -103,7 +103,7 @@ func (c rowCheck) compareLast() []finding {
 	case !want.row.exists():
 		f.defect = extra
 	case slices.ContainsFunc(c.history[i:], func(ch change) bool { return !ch.row.exists() }):
-		if have.Note = want.row.Note; have == want.row && !current.row.exists() { // no snapshot updates a key without a row
+		if have.Note = want.row.Note; have == want.row { // no snapshot updates a key while it has no row
 			return nil
 		}
 		f.defect |= extra // a dropped key change may have hidden the row from a snapshot

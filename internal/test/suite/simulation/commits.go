@@ -18,6 +18,7 @@ type commitMonitor struct {
 	settings settings
 
 	previous event.Position // of the session's last commit outside an initial snapshot
+	letters  int64          // the dead letters until then
 }
 
 func (m *commitMonitor) onCommit(s event.State) {
@@ -26,7 +27,10 @@ func (m *commitMonitor) onCommit(s event.State) {
 		return
 	}
 	l, previous := m.observer.ledger, m.previous
-	m.previous = s.Position
+	if !previous.IsZero() && s.DeadLetterTotal > m.letters {
+		m.checkLetter()
+	}
+	m.previous, m.letters = s.Position, s.DeadLetterTotal
 	causes := l.listUnlogged()
 	if previous.IsZero() || causes == nil || l.firstUndone() != 0 { // positions repeat after a restore
 		return
@@ -36,6 +40,17 @@ func (m *commitMonitor) onCommit(s event.State) {
 		if from < d.operation && d.operation <= through {
 			m.checkCause(d)
 		}
+	}
+}
+
+func (m *commitMonitor) checkLetter() {
+	trace := m.observer.trace
+	if trace.occurred("action", "swap", "rename-secret", "dismiss") { // a helper table gets no mark
+		return
+	}
+	trace.count("commit", "passed a dead letter")
+	if !slices.ContainsFunc(m.raft.marks(), func(k mark.Mark) bool { return k.Reason == mark.Skipped }) {
+		trace.violate("position before its mark", "a commit has passed a dead letter, but raft has no mark %s", mark.Skipped)
 	}
 }
 

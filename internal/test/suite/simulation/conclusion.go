@@ -24,7 +24,6 @@ func conclude(w *world) {
 		w.operator.finalize()
 	}
 	repairTopics(w)
-	auditWrites(w)
 	writeStrictly(w)
 }
 

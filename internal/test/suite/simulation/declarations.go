@@ -119,10 +119,13 @@ func (l *ledger) declareLags(source string, from, through stamp) {
 }
 
 // hideUndo is called if a fault leaves cdcd no evidence of an earlier restore or lossy failover.
-func (l *ledger) hideUndo() {
+func (l *ledger) hideUndo() { l.declareSkippedUndo(byNothing) }
+
+// declareSkippedUndo declares that the connector may continue although its topics have undone operations.
+func (l *ledger) declareSkippedUndo(owed evidence) {
 	if from := l.firstUndone(); from != 0 {
 		l.trace.count("effect", "hidden-undo") // the connector may skip DDL
-		l.declare(damage{source: "undetectable restore", defects: lacksChanges | repeats, evidence: byNothing, from: from, through: untilNextStart})
+		l.declare(damage{source: "undetectable restore", defects: lacksChanges | repeats, evidence: owed, from: from, through: untilNextStart})
 	}
 }
 

@@ -75,6 +75,23 @@ func (l *ledger) admit(d damage) {
 	l.record(&l.admitted, d)
 }
 
+// finalize requires a mark in raft for all later damage, even if a report has admitted it in advance.
+func (l *ledger) finalize() {
+	if l.storesMarks.Swap(true) {
+		return
+	}
+	now := l.journal.stamp()
+	l.finalized.Store(int64(now))
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for i, a := range l.admitted {
+		if a.through == forever {
+			l.admitted[i].through, a.evidence = now, byReport
+			l.admitted = append(l.admitted, a)
+		}
+	}
+}
+
 func (l *ledger) record(list *[]damage, d damage) {
 	d.began, d.ended = l.journal.stamp(), time.Now()
 	d.through = cmp.Or(d.through, d.began)

@@ -13,7 +13,7 @@ import (
 	"cdcd/internal/test/oracle/mutant"
 )
 
-// TestMutants injects bugs that silently leave a topic wrong, and requires that random seeds find each in ten minutes.
+// TestMutants injects bugs that silently leave a topic wrong, and requires that random seeds find each in five minutes.
 func TestMutants(t *testing.T) {
 	daemontest.SkipUnlessEverything(t)
 	const loss = `\w+ row|gap|wrong (value|record)|unfinished snapshot|repair \w+ an? \w+ row`
@@ -32,7 +32,7 @@ func TestMutants(t *testing.T) {
 	} {
 		t.Run(string(bug), func(t *testing.T) {
 			overlay := must(mutant.Overlay(must(filepath.Abs("../../../..")), t.TempDir(), bug))
-			out, _ := simulateInBuild(t, "10m", "-overlay", overlay)
+			out, _ := simulateInBuild(t, "5m", "-overlay", overlay)
 			found := regexp.MustCompile(`(?s)(CDCD_SEED=\d+ fails after [^\n]*).*?VIOLATION ([^\n]*).*?shrunk: ([^\n]*\.txt)`).FindStringSubmatch(out)
 			if found == nil {
 				t.Fatalf("the simulation did not find the bug:\n%s", out)

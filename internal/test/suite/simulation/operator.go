@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -262,7 +263,11 @@ func (o *operator) declareMove(from event.Position, skipped stamp) {
 	default:
 		unread := o.ledger.journal.find(func(op operation) bool { return !o.db.hasPassed(from, op.position) })
 		o.ledger.declareSkip(max(unread.stamp, setupStamp+1), skipped)
-		o.ledger.hideUndo()
+		evidence := byNothing
+		if slices.ContainsFunc(o.cluster.raft.marks(), func(m mark.Mark) bool { return m.Reason == mark.Source }) {
+			evidence = byMark // cdcd has detected the undo, and the new position must not erase that
+		}
+		o.ledger.declareSkippedUndo(evidence)
 	}
 }
 
@@ -284,8 +289,6 @@ func (o *operator) setSchema(id schema.ID, from, definition string) {
 // finalize runs cdcd cluster finalize.
 func (o *operator) finalize() {
 	check(o.cluster.raft.apply(offsets.SetLevel{Level: offsets.Newest}))
-	if !o.ledger.storesMarks.Swap(true) {
-		o.ledger.finalized.Store(int64(o.ledger.journal.stamp()))
-	}
+	o.ledger.finalize()
 	o.cluster.settings = must(o.cluster.settings.with(fmt.Sprintf("level=%d", offsets.Newest)))
 }

@@ -1,13 +1,10 @@
 package simulation
 
-import "slices"
-
 // forecast is what a repair must leave of a topic's damage. It depends only on the scenario.
 type forecast struct {
-	refusal   string  // the reason why nothing can be repaired, or ""
-	omitsRows bool    // a row that never had a record may be unwanted
-	moved     []stamp // but not if one of these cascades has given a published row its key
-	keepsKeys bool    // the operator wants the keys of removed rows
+	refusal   string // the reason why nothing can be repaired, or ""
+	omitsRows bool   // a row that never had a record may be unwanted
+	keepsKeys bool   // the operator wants the keys of removed rows
 }
 
 func forecastRepair(w *world, topic, table string) forecast {
@@ -15,11 +12,6 @@ func forecastRepair(w *world, topic, table string) forecast {
 	f := forecast{
 		omitsRows: topic != contractTopic && w.trace.occurred("option", "snapshot=no_data", "snapshot=recovery"),
 		keepsKeys: s.keepsKeys(table),
-	}
-	for _, d := range w.ledger.listUnlogged() {
-		if d.source == "cascade" {
-			f.moved = append(f.moved, d.operation)
-		}
 	}
 	switch {
 	case !w.app.exists(table):
@@ -34,17 +26,23 @@ func forecastRepair(w *world, topic, table string) forecast {
 	return f
 }
 
-// permits reports whether a row may still differ.
-func (f forecast) permits(c rowCheck) bool {
-	d := lastOf(c.compareLast()).defect
-	isOmitted := f.omitsRows && c.records == nil && !slices.Contains(f.moved, lastOf(c.history).stamp)
-	return d == 0 || isOmitted || (f.keepsKeys && d == extra)
+// permits reports whether a row may still differ. An omitted row needs the same evidence as before the repair.
+func (f forecast) permits(a topicAudit, id int64, c rowCheck) bool {
+	switch d := lastOf(c.compareLast()).defect; {
+	case d == 0, f.keepsKeys && d == extra:
+		return true
+	case f.omitsRows && c.records == nil:
+		_, violations := a.judge(id, c)
+		return violations == nil
+	}
+	return false
 }
 
 // checkRows requires that a repaired topic has only the predicted differences.
 func (f forecast) checkRows(w *world, topic, table string, outcome any) {
+	a := newTopicAudit(w, topic, table)
 	for id, c := range rowChecks(w, topic, table) {
-		if !f.permits(c) {
+		if !f.permits(a, id, c) {
 			w.trace.violate("wrong after a repair", "topic %s, key %d: %s; the outcome is %+v", topic, id-firstID, c, outcome)
 		}
 	}
