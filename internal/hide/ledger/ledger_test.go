@@ -338,7 +338,10 @@ func TestLedger(t *testing.T) {
 		{"lost and moved", exclude, []string{lose, "RENAME TABLE c TO d", "unread RENAME TABLE d TO e", "load !! s.e.ssn"}, 0, ""},
 		{"lost between renames", exclude, []string{rename, lose, "ALTER TABLE c CHANGE x y TEXT", "unread ALTER TABLE c CHANGE y z TEXT", "load !! s.c.z"}, 0, ""},
 		{"replaced by unknown", exclude, []string{"DROP TABLE c", "RENAME TABLE untracked.d TO c", "supply CREATE TABLE c (id INT, name TEXT, x TEXT)", "rows c !! s.c.x"}, 0, ""},
+		{"half reloaded", exclude, []string{"DROP TABLE c", "unread " + customers, "unread " + rename, "load !! s.c.x"}, 0, ""},
+		{"name reused unread", exclude, []string{"DROP TABLE c", "unread CREATE TABLE c (id INT PRIMARY KEY, total INT)", "load => c(total)"}, 0, ""},
 
+		{"level 4, half swapped", exclude, []string{like, "DROP TABLE c", "unread RENAME TABLE _c_new TO c", "unread " + rename, "load !! s.c.x"}, 0, ""},
 		{"level 4, orphan", exclude, []string{helper, "DROP TABLE c", "restart => "}, 0, ""},
 		{"level 4, unknown", `column.exclude.list=s\.d\.ssn`, []string{"CREATE TABLE d (FROBNICATE)", "RENAME TABLE d TO e !! finalize"}, 0, ""},
 		{"level 4", exclude, []string{helper, "restart => c(name)", cutOver, rename + " !! finalize", "finalize => c(name)"}, 1, ""},

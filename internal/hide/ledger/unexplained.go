@@ -40,11 +40,7 @@ func (l *Ledger) Accept(tables []*schema.Table, how Arrival) error {
 	sources := sync.OnceValue(l.listSources)
 	for _, t := range changed {
 		var suspects []suspect
-		before := l.known[t.ID]
-		if before == nil && l.links.records[t.ID].Formers != nil { // other links are those of an earlier table
-			before = l.describe(t.ID)
-		}
-		if before != nil {
+		if before := l.findPrevious(t); before != nil {
 			suspects = l.findSuspects(before, t)
 		}
 		if how != Added && !resembles(l.known[t.ID], t) {
@@ -61,6 +57,19 @@ func (l *Ledger) Accept(tables []*schema.Table, how Arrival) error {
 	err := l.checkKeys(ids)
 	l.remember(changed...)
 	return cmp.Or(err, l.check(ids))
+}
+
+// findPrevious returns the definition whose data t may hold under the same name, or nil.
+func (l *Ledger) findPrevious(t *schema.Table) *schema.Table {
+	switch {
+	case l.known[t.ID] != nil:
+		return l.known[t.ID]
+	case l.links.records[t.ID].Formers != nil: // other links are those of an earlier table
+		return l.describe(t.ID)
+	case resembles(l.removed[t.ID], t): // the rest of a swap or a reload may have been skipped
+		return l.removed[t.ID]
+	}
+	return nil
 }
 
 // findSuspects returns the protected columns of a definition that its successor lacks, or has displaced.
