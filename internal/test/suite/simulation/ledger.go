@@ -116,8 +116,11 @@ type touch struct{ cause, table string }
 
 func (l *ledger) touch(cause, table string) {
 	l.mu.Lock()
-	defer l.mu.Unlock()
 	l.touches = append(l.touches, touch{cause, table})
+	l.mu.Unlock()
+	if table != "" && l.hasDoubtfulRename(table) {
+		l.trace.count("effect", doubtfulRename)
+	}
 }
 
 func (l *ledger) wasTouched(table string, causes []string) bool {
@@ -128,11 +131,18 @@ func (l *ledger) wasTouched(table string, causes []string) bool {
 	})
 }
 
-// mayBeUnknown reports whether the connector may lack the definition of a table. MariaDB logs the rename of a
-// temporary table like any other, so a lagging connector doubts one that brings other columns.
+// mayBeUnknown reports whether the connector may lack the definition of a table.
 func (l *ledger) mayBeUnknown(table string) bool {
+	return l.wasTouched(table, []string{"hidden-alter", "reloaded"}) || l.hasDoubtfulRename(table)
+}
+
+const doubtfulRename = "doubtful-rename"
+
+// hasDoubtfulRename reports whether a table was renamed and altered on MariaDB. That server logs the rename of a
+// temporary table like any other, so a lagging connector doubts one that brings other columns.
+func (l *ledger) hasDoubtfulRename(table string) bool {
 	isAltered := l.wasTouched(table, []string{"alter", "alter-key", "alter-values", "renamed-column"})
-	return l.wasTouched(table, []string{"hidden-alter", "reloaded"}) || (isAltered && l.wasRenamed(table) && l.trace.occurred("option", "server=mariadb"))
+	return isAltered && l.wasRenamed(table) && l.trace.occurred("option", "server=mariadb")
 }
 
 func (l *ledger) wasRenamed(table string) bool {

@@ -63,8 +63,8 @@ func auditRepaired(w *world, v status.Verification, settled time.Time) {
 	if f.refusal != "" {
 		return
 	}
-	// Only the operator may publish omitted rows, so their mark stays.
-	if !f.omitsRows || !hasUnpublishedRow(w, topic, table) {
+	// Only the operator may publish omitted rows, so their mark stays, even if the stream changes them later.
+	if !f.omitsRows || !hadOmittedRow(w, topic, table) {
 		checkUnmarked(w, topic, v)
 	}
 	// A write outside the binlog may have followed the scan of a run that ended later.

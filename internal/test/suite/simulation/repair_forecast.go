@@ -74,3 +74,13 @@ func hasUnpublishedRow(w *world, topic, table string) bool {
 	}
 	return false
 }
+
+// hadOmittedRow reports whether a row has no record, or had none until it was updated or deleted.
+func hadOmittedRow(w *world, topic, table string) bool {
+	for _, c := range rowChecks(w, topic, table) {
+		if c.records != nil && c.records[0].before.exists() {
+			return true
+		}
+	}
+	return hasUnpublishedRow(w, topic, table)
+}
