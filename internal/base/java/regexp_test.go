@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"cdcd/internal/base/panics"
-	"cdcd/internal/test/env/wait"
 )
 
 func mustCompile(t *testing.T, pattern string) *Regexp {
@@ -146,12 +146,15 @@ func TestRegexp_FailedMatchIsAnError(t *testing.T) {
 		t.Errorf("got the result %v", m.Match(text))
 		return nil
 	})
-	f("memory", "memory limit", func(t *testing.T) (err error) {
+	f("memory", "memory limit", func(t *testing.T) error {
 		t.Helper()
-		wait.Until(t, "the match ends within its time limit", func() bool { // a busy machine reaches that first
-			_, err = mustCompile(t, `(?:(?!x)((.))|y)*`).Groups(strings.Repeat(text, 10_000))
-			return err == nil || !strings.Contains(err.Error(), "time limit")
-		})
+		re := mustCompile(t, `(?:(?!x)((.))|y)*`)
+		engine, err := re.whole.backtracking()
+		if err != nil {
+			t.Fatal(err)
+		}
+		engine.re.MatchTimeout = time.Hour // a busy machine would reach the time limit first
+		_, err = re.Groups(strings.Repeat(text, 10_000))
 		return err
 	})
 	f("case", "back-reference", func(t *testing.T) error {
