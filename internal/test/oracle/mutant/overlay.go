@@ -8,7 +8,6 @@ import (
 	"go/parser"
 	"go/printer"
 	"go/token"
-	"go/types"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -63,10 +62,10 @@ func (o *overlay) applyMutations(path string) error {
 	}
 	for _, node := range slices.Collect(ast.Preorder(file)) {
 		call, ok := node.(*ast.CallExpr)
-		if !ok || types.ExprString(call.Fun) != "mutant.Replace" {
+		if !ok || sourceOf(call.Fun) != "mutant.Replace" {
 			continue
 		}
-		bug := Bug(strings.TrimPrefix(types.ExprString(call.Args[0]), "mutant."))
+		bug := Bug(strings.TrimPrefix(sourceOf(call.Args[0]), "mutant."))
 		if !slices.Contains(o.bugs, bug) {
 			continue
 		}
@@ -74,7 +73,7 @@ func (o *overlay) applyMutations(path string) error {
 		if !ok {
 			return fmt.Errorf("%s: the replacement must be a function literal", o.fset.Position(call.Pos()))
 		}
-		original, err := o.findFunc(filepath.Dir(path), types.ExprString(call.Args[1]))
+		original, err := o.findFunc(filepath.Dir(path), sourceOf(call.Args[1]))
 		if err != nil {
 			return fmt.Errorf("%s: %w", o.fset.Position(call.Pos()), err)
 		}
@@ -116,7 +115,7 @@ func funcName(f *ast.FuncDecl) string {
 	if f.Recv == nil {
 		return f.Name.Name
 	}
-	receiver := types.ExprString(f.Recv.List[0].Type)
+	receiver := sourceOf(f.Recv.List[0].Type)
 	if strings.HasPrefix(receiver, "*") {
 		receiver = "(" + receiver + ")"
 	}
@@ -137,7 +136,7 @@ func substituteFunc(original *ast.FuncDecl, literal *ast.FuncLit) *ast.FuncDecl 
 		}
 	}
 	for node := range ast.Preorder(literal.Body) {
-		if call, ok := node.(*ast.CallExpr); ok && types.ExprString(call.Fun) == callee {
+		if call, ok := node.(*ast.CallExpr); ok && sourceOf(call.Fun) == callee {
 			call.Fun = &ast.Ident{NamePos: call.Pos(), Name: callee + originalSuffix}
 		}
 	}
@@ -162,4 +161,11 @@ func (o *overlay) write(dir string) (string, error) {
 	}
 	path := filepath.Join(dir, "overlay.json")
 	return path, os.WriteFile(path, text, 0o600)
+}
+
+// sourceOf returns the text of an expression. It spares the many tests that declare a bug from compiling go/types.
+func sourceOf(e ast.Expr) string {
+	var text strings.Builder
+	_ = printer.Fprint(&text, token.NewFileSet(), e) // a Builder does not fail
+	return text.String()
 }
