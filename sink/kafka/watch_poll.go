@@ -85,6 +85,9 @@ func (w *watch) Start(topics []string) {
 
 // checkInherited inspects what earlier sessions have committed. checkPartitions repeats the steps that fail.
 func (w *watch) checkInherited(ctx context.Context) {
+	if w.lacksLeaders() { // Check has timed out, or the takeover has restored the topics from their backup
+		w.checkTopics(ctx)
+	}
 	w.readBaselines(ctx)
 	w.readManifests(ctx)
 	w.Confirm(ctx)
@@ -99,6 +102,19 @@ func (w *watch) checkInherited(ctx context.Context) {
 		}
 	}
 	w.completeShort(ctx)
+}
+
+// lacksLeaders reports whether no metadata has described some topic of an earlier session.
+func (w *watch) lacksLeaders() bool {
+	w.k.mu.Lock()
+	defer w.k.mu.Unlock()
+	for _, t := range w.topics {
+		hasLeader := slices.ContainsFunc(t.partitions, func(p *watchedPartition) bool { return p.leader != anyBroker })
+		if t.loaded && !t.missing && !hasLeader {
+			return true
+		}
+	}
+	return false
 }
 
 func (w *watch) checkPartitions(ctx context.Context) {
