@@ -40,8 +40,8 @@ func TestPauses(t *testing.T) {
 	r.judge().Check(t)
 }
 
-// zombie pauses the owner with a request on its way to the broker, which arrives
-// when the owner is awake again and has been followed.
+// zombie pauses the owner with a request on its way to the broker, which arrives after the takeover. The
+// owner resumes only then, because it would close the connection of a request that has timed out.
 func (r *rig) zombie(key kmsg.Key) {
 	r.t.Helper()
 	n := r.owner()
@@ -56,12 +56,12 @@ func (r *rig) zombie(key kmsg.Key) {
 	began, id := time.Now(), r.bank.Upcoming()
 	r.Until(90*time.Second, "another node has taken over", func() bool { return r.arrived(id) })
 	at, _ := r.tap.Arrived(id)
-	n.Resume()
 	h.Release()
 	kind := "owner paused at " + key.Name()
 	r.tally.Fault(kind)
 	r.tally.Outage(kind, at.Sub(began))
 	r.Until(time.Minute, "the late write is refused", func() bool { return refusals(n) > before })
+	n.Resume()
 	r.ended()
 	r.Ready()
 }
