@@ -1,7 +1,6 @@
 package schema_test
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,7 +12,9 @@ import (
 	"cdcd/schema"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write what came out into testdata")
+// rewrite replaces the expected results in testdata with the actual ones. A flag would exclude these tests
+// from the shared binary of make test.
+var rewrite = os.Getenv("CDCD_REWRITE") != ""
 
 // A history is a text file of steps: statements that each end in ";" at the end
 // of a line, "----", and what they did. A line "#!" names the servers that
@@ -83,12 +84,12 @@ func TestHistories(t *testing.T) {
 			tracker := schema.New(schema.WithFlavor(h.flavor()))
 			for _, s := range h.steps {
 				got := applied(tracker, s.statements)
-				if !*rewrite && got != s.want {
+				if !rewrite && got != s.want {
 					t.Errorf("%s\n%s", s.head, cmp.Diff(s.want, got))
 				}
 				fmt.Fprintf(&out, "%s----\n%s\n", s.head, got)
 			}
-			if *rewrite {
+			if rewrite {
 				if err := os.WriteFile(h.name, []byte(strings.TrimSuffix(out.String(), "\n")), 0o600); err != nil {
 					t.Fatal(err)
 				}

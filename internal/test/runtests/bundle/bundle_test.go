@@ -3,6 +3,8 @@ package bundle
 import (
 	"bytes"
 	"encoding/json"
+	"go/parser"
+	"go/token"
 	"os"
 	"os/exec"
 	"slices"
@@ -57,13 +59,28 @@ func TestCanShareBinary(t *testing.T) {
 		"init":                  {func(m *member) { m.external.functions = []string{"init"} }, false},
 		"example":               {func(m *member) { m.external.functions = []string{"ExampleA"} }, false},
 		"duplicate name":        {func(m *member) { m.external.functions = []string{"TestA"} }, false},
-		"helper":                {func(m *member) { m.XTestImports = []string{"helper"} }, false},
-		"helper without a copy": {func(m *member) { m.XTestImports, m.TestGoFiles = []string{"helper"}, nil }, true},
+		"helper":                {func(m *member) { m.XTestImports, m.internal.shared = []string{"helper"}, true }, false},
+		"helper without a copy": {func(m *member) { m.XTestImports = []string{"helper"} }, true},
 	} {
 		m := member{listing: listing{ImportPath: "p", TestGoFiles: []string{"a_test.go"}}, internal: testFiles{functions: []string{"TestA"}}}
 		c.edit(&m)
 		if got := m.canShareBinary(all); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestIsShared(t *testing.T) {
+	for source, want := range map[string]bool{
+		"func TestA()": false, "func BenchmarkA()": false, "func helper()": false, "type a struct{ b int }": false, `import "fmt"`: false,
+		"func TestMain()": true, "func Helper()": true, "func (T) Helper()": true, "var a, B = 1, 2": true, "type A = a": true,
+	} {
+		file, err := parser.ParseFile(token.NewFileSet(), "", "package p;"+source, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := isShared(file.Decls[0]); got != want {
+			t.Errorf("%s: got %v, want %v", source, got, want)
 		}
 	}
 }

@@ -34,6 +34,7 @@ type member struct {
 type testFiles struct {
 	sources   map[string]string // by file name
 	functions []string          // those that go test or the runtime calls
+	shared    bool              // the files have a TestMain, or export a name that another test package can use
 }
 
 // loadMembers returns those of the packages that can share a binary.
@@ -87,9 +88,23 @@ func readTestFiles(dir string, names []string) (testFiles, error) {
 			if f, ok := decl.(*ast.FuncDecl); ok && f.Recv == nil && calledFunction.MatchString(f.Name.Name) {
 				files.functions = append(files.functions, f.Name.Name)
 			}
+			files.shared = files.shared || isShared(decl)
 		}
 	}
 	return files, nil
+}
+
+// isShared reports whether a declaration in a package's own tests can affect its external tests.
+func isShared(decl ast.Decl) bool {
+	f, ok := decl.(*ast.FuncDecl)
+	switch {
+	case !ok:
+		return ast.FilterDecl(decl, ast.IsExported)
+	case f.Recv != nil: // the receiver may be a type of the package
+		return f.Name.IsExported()
+	}
+	isTest := calledFunction.MatchString(f.Name.Name) || strings.HasPrefix(f.Name.Name, "Benchmark")
+	return f.Name.Name == "TestMain" || (f.Name.IsExported() && !isTest)
 }
 
 // testNames returns the sorted names of the member's test functions.
@@ -104,7 +119,7 @@ func (m member) canShareBinary(all map[string]listing) bool {
 	switch {
 	case m.Name == "main", len(slices.Concat(m.CgoFiles, m.SFiles, m.EmbedPatterns, m.TestEmbedPatterns, m.XTestEmbedPatterns)) > 0:
 		return false // a copy of the Go files could not be imported
-	case len(m.TestGoFiles) > 0 && slices.ContainsFunc(slices.Concat(m.TestImports, m.XTestImports), importsMember):
+	case m.internal.shared && slices.ContainsFunc(m.XTestImports, importsMember):
 		return false // the tests would mix the copy with the original
 	case slices.Contains(names, "init"), slices.Contains(slices.Concat(m.TestImports, m.XTestImports), "flag"):
 		return false // the initialization would affect other members

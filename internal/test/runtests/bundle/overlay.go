@@ -83,14 +83,17 @@ func newOverlay(members []member) overlay {
 // addMember adds the packages with the member's tests, and returns their import paths. They are
 // below the member, so that they may import its internal packages.
 func (o overlay) addMember(m member) (importPaths []string) {
-	tested := m.ImportPath
+	tested := m.ImportPath // by the external tests
 	if len(m.TestGoFiles) > 0 {
-		tested += "/bundled"
+		copied := m.ImportPath + "/bundled"
 		for _, name := range m.GoFiles {
-			o.linked[path.Join(tested, name)] = filepath.Join(m.Dir, name)
+			o.linked[path.Join(copied, name)] = filepath.Join(m.Dir, name)
 		}
-		o.addTests(tested, m.Name, m.internal, strings.Clone)
-		importPaths = append(importPaths, tested)
+		o.addTests(copied, m.Name, m.internal, strings.Clone)
+		importPaths = append(importPaths, copied)
+		if m.internal.shared {
+			tested = copied
+		}
 	}
 	if len(m.XTestGoFiles) > 0 {
 		external := m.ImportPath + "/bundled_test"
