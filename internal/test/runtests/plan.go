@@ -19,6 +19,7 @@ const (
 func mainJob() map[string][]string {
 	return map[string][]string{
 		"cdcd/internal/test/suite/e2e":         {"TestResume_KilledUnderLoad", "TestSnapshot_KilledAmongSmallTables", "TestScripted_MainJob"},
+		"cdcd/internal/test/suite/ddlfuzz":     {"TestRound"},
 		"cdcd/internal/test/suite/clustertest": {"TestHeaders_Failovers", "TestPauses"},
 	}
 }
