@@ -93,9 +93,10 @@ func TestPrefetch_LockWaitEndsView(t *testing.T) {
 func TestLockTable_KeepsLastMarker(t *testing.T) {
 	for want, outputs := range map[event.Snapshot]*Outputs{event.LastRow: {{Name: "contract", Writes: func(event.Op, []event.Value, []event.Value) bool { return true }}}, event.LastOfTable: nil} {
 		synctest.Test(t, func(t *testing.T) {
-			s := &blockedSession{served: served{"a": 5000, "z": 1}}
+			s := &blockedSession{served: served{"a": 1, "b": 5000, "c": 0, "z": 1}}
 			r, err := Open(t.Context(), Config{
-				Progress: beginning("a", "z").WithView(event.View{}, nil), Tables: []Table{{Table: of("a")}, {Table: of("z"), Outputs: outputs}},
+				Progress: beginning("a", "b", "c", "z").WithView(event.View{}, nil),
+				Tables:   []Table{{Table: of("a")}, {Table: of("b")}, {Table: of("c")}, {Table: of("z"), Outputs: outputs}},
 				Sessions: []Session{s, s}, Renew: time.Minute, Same: func(*schema.Table, string) (bool, error) { return true, nil },
 			})
 			if err != nil {

@@ -62,11 +62,16 @@ func (r *Reader) flushFinal(last event.Snapshot) {
 
 // chooseFinalMarker returns the source.snapshot value for the last row of r.final if the view ends early.
 func (r *Reader) chooseFinalMarker() event.Snapshot {
-	t, complete := r.final.part.table, map[schema.ID]bool{}
-	for _, p := range r.progress.Tables {
-		complete[p.ID] = p.IsComplete() || p.ID == t.Table.Table.ID
+	t, unread := r.final.part.table, map[schema.ID]bool{}
+	for _, p := range r.progress.Tables { // it may omit complete tables
+		unread[p.ID] = !p.IsComplete() && p.ID != t.Table.Table.ID
 	}
-	hasLaterRows := func(other Table) bool { return !complete[other.Table.ID] && !other.Outputs.ContractsOnly() }
+	for _, b := range r.deferred {
+		if empty := b.part.table; b.end && len(empty.parts) == 1 {
+			delete(unread, empty.Table.Table.ID)
+		}
+	}
+	hasLaterRows := func(other Table) bool { return unread[other.Table.ID] && !other.Outputs.ContractsOnly() }
 	if t.Outputs.ContractsOnly() || slices.ContainsFunc(r.cfg.Tables, hasLaterRows) {
 		return event.LastOfTable
 	}
