@@ -85,7 +85,9 @@ func (w *watch) Start(topics []string) {
 
 // checkInherited inspects what earlier sessions have committed. checkPartitions repeats the steps that fail.
 func (w *watch) checkInherited(ctx context.Context) {
-	if w.lacksLeaders() { // Check has timed out, or the takeover has restored the topics from their backup
+	// Check may have timed out, or the takeover may have restored the topics from their backup. Only Confirm may
+	// observe a missing topic again, because it waits first.
+	if missing, _ := w.hasSuspects(); !missing && w.lacksLeaders() {
 		w.checkTopics(ctx)
 	}
 	w.readBaselines(ctx)
@@ -110,7 +112,7 @@ func (w *watch) lacksLeaders() bool {
 	defer w.k.mu.Unlock()
 	for _, t := range w.topics {
 		hasLeader := slices.ContainsFunc(t.partitions, func(p *watchedPartition) bool { return p.leader != anyBroker })
-		if t.loaded && !t.missing && !hasLeader {
+		if t.loaded && !hasLeader {
 			return true
 		}
 	}
