@@ -160,7 +160,11 @@ func (w *Watch) mark(c binlog.Cascade) {
 // checkBacklog applies the known keys to the backlog.
 func (w *Watch) checkBacklog() {
 	if w.lost {
-		w.mark(w.newCascade(slices.Collect(maps.Keys(w.keys)), "the connector stopped before it could check its changes for cascades"))
+		var children []schema.ID
+		for parent := range w.graph {
+			children = append(children, w.findDamagedBelow(parent)...)
+		}
+		w.mark(w.newCascade(children, "the connector stopped before it could check its changes for cascades"))
 	}
 	if w.archived {
 		w.mark(w.findUnarchived())
