@@ -34,7 +34,7 @@ type member struct {
 type testFiles struct {
 	sources   map[string]string // by file name
 	functions []string          // those that go test or the runtime calls
-	shared    bool              // the files have a TestMain, or export a name that another test package can use
+	shared    bool              // the external tests need these files, because of a TestMain or an exported name
 }
 
 // loadMembers returns those of the packages that can share a binary.
@@ -61,6 +61,7 @@ func loadMembers(ctx context.Context, dir string, importPaths []string) (members
 		if m.external, err = readTestFiles(m.Dir, m.XTestGoFiles); err != nil {
 			return nil, err
 		}
+		m.internal.shared = m.internal.shared || (len(m.TestGoFiles) > 0 && slices.Contains(m.external.functions, "TestMain"))
 		if m.canShareBinary(all) {
 			members = append(members, m)
 		}
