@@ -21,6 +21,7 @@ type checks = []oracle.Check
 var faults = []fault{
 	{"wider-type", situation.changesEncoding, checks{oracle.Unreported, oracle.FalselyClear}},
 	{"silent-conversion", situation.convertsSilently, checks{oracle.Unreported}},
+	{"converted-labels", situation.convertsLabels, checks{oracle.Unreported, oracle.FailedRemedy}},
 	{"changed-default", situation.changesReplacedDefault, checks{oracle.Unreported}},
 	{"lossy-swap", situation.losesRowsInCopy, checks{oracle.Unreported}},
 	{"placeholder-overwrite", situation.omitsAnyColumn, checks{oracle.Unreported}},
@@ -59,6 +60,13 @@ func (s situation) convertsSilently() bool {
 		sameType := old.ColumnType == c.ColumnType && old.Charset == c.Charset && old.Nullable == c.Nullable
 		return s.changed[c.Name] && old.DataType == c.DataType &&
 			(sameType || c.IsGenerated() || isKind(c, "date", "datetime", "timestamp") || (isKind(c, "enum", "set") && s.session.isStrict()))
+	})
+}
+
+// convertsLabels reports whether the server may read the bytes of ENUM or SET labels in another character set.
+func (s situation) convertsLabels() bool {
+	return s.anyKept(func(old, c *sqlgen.Column) bool {
+		return isKind(old, "enum", "set") && old.DataType == c.DataType && old.Charset != c.Charset && old.HasFragileLabels()
 	})
 }
 

@@ -17,7 +17,6 @@ var limits = []struct {
 	{"a repair needs InnoDB", func(s situation) bool { return s.after.Engine != "InnoDB" }},
 	{"a row image lacks a required column", situation.omitsRequiredColumn},
 	{"the key does not identify a row", situation.hasInexactKey},
-	{"the server damages labels", situation.convertsLabels},
 	{"a virtual column depends on the writer's session", situation.logsOtherVirtualValue},
 }
 
@@ -52,13 +51,6 @@ func (s situation) hasInexactKey() bool {
 		}
 		isInexact := isKind(c, "timestamp", "year", "uuid", "float", "double") || c.ColumnType == "tinyint(1)"
 		return s.Format != oracle.Init && (isInexact || slices.ContainsFunc(s.after.Rows, func(r oracle.Row) bool { return s.Format.Loses(c, r) }))
-	})
-}
-
-// convertsLabels reports whether the server may read the bytes of ENUM or SET labels in another character set.
-func (s situation) convertsLabels() bool {
-	return s.anyKept(func(old, c *sqlgen.Column) bool {
-		return isKind(old, "enum", "set") && old.DataType == c.DataType && old.Charset != c.Charset && old.HasFragileLabels()
 	})
 }
 
