@@ -76,6 +76,7 @@ func deleteRows(w *world, args arguments) {
 
 // touchRows changes only the column that is not compared.
 func touchRows(w *world, args arguments) {
+	w.ledger.touch("touch", args[0])
 	w.app.change(written, args[0], func(stamp) []string {
 		return []string{"UPDATE " + args[0] + " SET seen = seen + 1" + nearKey(args.number(1))}
 	})

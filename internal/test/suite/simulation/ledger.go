@@ -120,6 +120,7 @@ func (l *ledger) touch(cause, table string) {
 	l.mu.Unlock()
 	if table != "" && l.hasDoubtfulRename(table) {
 		l.trace.count("effect", doubtfulRename)
+		l.trace.count("effect", doubtfulRename+" of "+table)
 	}
 }
 

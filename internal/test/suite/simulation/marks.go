@@ -86,7 +86,8 @@ func (o *observer) explainsMark(s settings, key mark.Key) bool {
 	case had(markRules()[key.Reason].causes...), !key.Output.IsAll() && !slices.Contains(allTables(), table):
 		return true
 	case key.Reason == mark.Verify:
-		return o.ledger.mayLackChanges(table, topicOf(s, key.Output)) || o.trace.occurred("option", "drops=updates", "drops=filtered")
+		wasFiltered := had("touch") && o.trace.occurred("option", "drops=filtered") && s["drops"] != "filtered"
+		return o.ledger.mayLackChanges(table, topicOf(s, key.Output)) || o.trace.occurred("option", "drops=updates") || wasFiltered
 	case key.Reason == mark.Replaced: // an undetectable restore can hide the rename that freed the name
 		return o.trace.occurred("effect", "hidden-undo") && had("rename-back")
 	case key.Reason == mark.Cascade && s.isOn("foreign-key") && strings.HasPrefix(table, childTable):

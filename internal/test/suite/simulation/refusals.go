@@ -33,7 +33,7 @@ func refusals() map[string][]string {
 		"has no stored table definitions":        noState,
 		"the server reached it while":            {"lag"},
 		"the server has purged":                  purged,
-		"cannot prove the table definitions":     append(historyGaps(), earlyTarget),
+		"cannot prove the table definitions":     slices.Concat(historyGaps(), purged, []string{earlyTarget}),
 		"the binlog contains no transaction":     append(purged, earlyTarget),
 		"the server does not have":               {"lag", "undo"},
 	}

@@ -13,6 +13,8 @@ const (
 	repairTimeout = 20 * time.Minute
 	// restTime exceeds the delay of a run for a new mark.
 	restTime = 90 * time.Second
+	// maxScanTime exceeds the duration of a run.
+	maxScanTime = 30 * time.Second
 )
 
 // auditRepairs lets the automatic repairs finish, and checks all repairs of the daemon.
@@ -64,7 +66,7 @@ func auditRepaired(w *world, v status.Verification, settled time.Time) {
 		return
 	}
 	// Only the operator may publish omitted rows, so their mark stays, even if the stream changes them later.
-	if !f.omitsRows || !hadOmittedRow(w, topic, table) {
+	if !f.omitsRows || !hadOmittedRow(w, topic, table, v.Time.Add(-maxScanTime)) {
 		checkUnmarked(w, topic, v)
 	}
 	// A write outside the binlog may have followed the scan of a run that ended later.

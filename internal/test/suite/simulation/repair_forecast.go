@@ -1,5 +1,7 @@
 package simulation
 
+import "time"
+
 // forecast is what a repair must leave of a topic's damage. It depends only on the scenario.
 type forecast struct {
 	refusal   string // the reason why nothing can be repaired, or ""
@@ -75,10 +77,10 @@ func hasUnpublishedRow(w *world, topic, table string) bool {
 	return false
 }
 
-// hadOmittedRow reports whether a row has no record, or had none until it was updated or deleted.
-func hadOmittedRow(w *world, topic, table string) bool {
+// hadOmittedRow reports whether a row has no record, or had none at some time and was then updated or deleted.
+func hadOmittedRow(w *world, topic, table string, at time.Time) bool {
 	for _, c := range rowChecks(w, topic, table) {
-		if c.records != nil && c.records[0].before.exists() {
+		if c.records != nil && c.records[0].before.exists() && c.records[0].written.After(at) {
 			return true
 		}
 	}

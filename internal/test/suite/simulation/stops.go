@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -46,7 +47,12 @@ func stops() []stop {
 		{phrase: "has not yet applied transactions", causes: undone, fix: startOver},
 		{phrase: "was changed in statement format", causes: []string{"statement-format"}},
 		{phrase: "statement-format DML may have changed", causes: []string{"statement-format"}},
-		{phrase: "cdcd schema set", causes: []string{"hidden-alter", "hidden-undo", "statement-format", "seek", "set-position", "snapshot=recovery", "tracking-edited", doubtfulRename}},
+		{phrase: "cdcd schema set", causes: []string{"hidden-alter", "hidden-undo", "statement-format", "seek", "set-position", "snapshot=recovery", "tracking-edited"}},
+		{phrase: "the table definition is unknown", causes: []string{doubtfulRename}, check: func(t *trace, message string) bool {
+			return slices.ContainsFunc(baseTables(), func(table string) bool {
+				return t.occurred("effect", doubtfulRename+" of "+table) && strings.Contains(message, "table "+table)
+			})
+		}},
 		{phrase: "the state topic holds no position", causes: []string{"lose-state-topic", "switch-kafka"}},
 		{phrase: "was deleted while in use", causes: []string{"lose-state-topic"}},
 		{phrase: "is older than the one in raft", causes: []string{"switch-kafka", lostPosition}},
