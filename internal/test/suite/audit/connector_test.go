@@ -115,15 +115,18 @@ type verifications struct {
 	}
 }
 
+type marks struct {
+	Marks []struct {
+		Output                           output
+		Reason, Cause, Fix, Unverifiable string
+		Time                             time.Time
+	}
+}
+
 // readReports returns what cdcd states about each topic. Every state other than "clean" belongs here.
 func (c *connector) readReports() map[tableID]oracle.Report {
 	var runs verifications
-	var list struct {
-		Marks []struct {
-			Output                           output
-			Reason, Cause, Fix, Unverifiable string
-		}
-	}
+	var list marks
 	c.retry(http.MethodGet, "/marks", "", &list)
 	c.retry(http.MethodGet, "/verifications", "", &runs)
 	reports := map[tableID]oracle.Report{}
@@ -148,6 +151,28 @@ func (c *connector) readReports() map[tableID]oracle.Report {
 // repair, so the daemon decides as it would by itself.
 func (c *connector) requestRepairs() {
 	c.retry(http.MethodPost, "/verifications", `{"marked":true}`, nil)
+}
+
+// awaitPlans waits until the daemon has planned a run for each new mark, which it does periodically. The checks
+// report what a timeout leaves undone.
+func (c *connector) awaitPlans() {
+	wait.Within(10*time.Second, func() bool {
+		var list marks
+		var runs verifications
+		if !c.call(http.MethodGet, "/marks", "", &list) || !c.call(http.MethodGet, "/verifications", "", &runs) {
+			return false
+		}
+		for _, m := range list.Marks {
+			isPlanned := m.Unverifiable != ""
+			for _, v := range runs.Outputs {
+				isPlanned = isPlanned || (v.Output == m.Output && (v.Queued || v.Wait != nil || v.Time.After(m.Time)))
+			}
+			if !isPlanned {
+				return false
+			}
+		}
+		return true
+	})
 }
 
 // awaitFirstRepair returns when a run is about to write, or after a short time.

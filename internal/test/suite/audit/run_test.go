@@ -138,7 +138,9 @@ func (r *run) catchUp() {
 
 func (r *run) repairAutomatically() {
 	r.catchUp()
-	if r.repair != scenario.Unprompted {
+	if r.repair == scenario.Unprompted {
+		r.connector.awaitPlans()
+	} else {
 		r.connector.requestRepairs()
 	}
 	if r.repair == scenario.Interrupted {

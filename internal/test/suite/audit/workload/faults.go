@@ -21,7 +21,7 @@ type checks = []oracle.Check
 var faults = []fault{
 	{"wider-type", situation.changesEncoding, checks{oracle.Unreported, oracle.FalselyClear}},
 	{"silent-conversion", situation.convertsSilently, checks{oracle.Unreported}},
-	{"converted-labels", situation.convertsLabels, checks{oracle.Unreported, oracle.FailedRemedy}},
+	{"converted-labels", situation.convertsLabels, checks{oracle.Unreported, oracle.Unrepaired, oracle.FailedRemedy}},
 	{"changed-default", situation.changesReplacedDefault, checks{oracle.Unreported}},
 	{"lossy-swap", situation.losesRowsInCopy, checks{oracle.Unreported}},
 	{"placeholder-overwrite", situation.omitsAnyColumn, checks{oracle.Unreported}},
