@@ -339,7 +339,8 @@ func TestLedger(t *testing.T) {
 		{"lost between renames", exclude, []string{rename, lose, "ALTER TABLE c CHANGE x y TEXT", "unread ALTER TABLE c CHANGE y z TEXT", "load !! s.c.z"}, 0, ""},
 		{"replaced by unknown", exclude, []string{"DROP TABLE c", "RENAME TABLE untracked.d TO c", "supply CREATE TABLE c (id INT, name TEXT, x TEXT)", "rows c !! s.c.x"}, 0, ""},
 		{"half reloaded", exclude, []string{"DROP TABLE c", "unread " + customers, "unread " + rename, "load !! s.c.x"}, 0, ""},
-		{"name reused unread", exclude, []string{"DROP TABLE c", "unread CREATE TABLE c (id INT PRIMARY KEY, total INT)", "load => c(total)"}, 0, ""},
+		{"name reused unread", exclude, []string{"DROP TABLE c", "unread CREATE TABLE c (pk INT PRIMARY KEY, x CHAR(11))", "load !! s.c.ssn"}, 0, ""},
+		{"name reused", exclude, []string{"DROP TABLE c", "CREATE TABLE c (id INT PRIMARY KEY, total INT)", "load => c(total)"}, 0, ""},
 
 		{"level 4, half swapped", exclude, []string{like, "DROP TABLE c", "unread RENAME TABLE _c_new TO c", "unread " + rename, "load !! s.c.x"}, 0, ""},
 		{"level 4, orphan", exclude, []string{helper, "DROP TABLE c", "restart => "}, 0, ""},

@@ -40,7 +40,7 @@ func (l *Ledger) Accept(tables []*schema.Table, how Arrival) error {
 	sources := sync.OnceValue(l.listSources)
 	for _, t := range changed {
 		var suspects []suspect
-		if before := l.findPrevious(t); before != nil {
+		if before := l.findPrevious(t.ID); before != nil {
 			suspects = l.findSuspects(before, t)
 		}
 		if how != Added && !resembles(l.known[t.ID], t) {
@@ -59,17 +59,13 @@ func (l *Ledger) Accept(tables []*schema.Table, how Arrival) error {
 	return cmp.Or(err, l.check(ids))
 }
 
-// findPrevious returns the definition whose data t may hold under the same name, or nil.
-func (l *Ledger) findPrevious(t *schema.Table) *schema.Table {
-	switch {
-	case l.known[t.ID] != nil:
-		return l.known[t.ID]
-	case l.links.records[t.ID].Formers != nil: // other links are those of an earlier table
-		return l.describe(t.ID)
-	case resembles(l.removed[t.ID], t): // the rest of a swap or a reload may have been skipped
-		return l.removed[t.ID]
+// findPrevious returns the last definition of a name, or nil. A removed one counts too, because the rest of a
+// swap or a reload may have been skipped.
+func (l *Ledger) findPrevious(id schema.ID) *schema.Table {
+	if l.known[id] == nil && l.links.records[id].Formers != nil { // other links are those of an earlier table
+		return l.describe(id)
 	}
-	return nil
+	return cmp.Or(l.known[id], l.removed[id])
 }
 
 // findSuspects returns the protected columns of a definition that its successor lacks, or has displaced.
