@@ -80,7 +80,7 @@ test-integrations: $(if $(ALL_PKGS),fetch) ## run the remaining tests: fault inj
 	@$(call runtests,integrations)
 
 test-changed: ## lint and test, in all tiers, the packages that the changes since main can affect (BASE=HEAD~1)
-	@$(GO) run ./internal/tools/changed $(BASE)
+	@BASE='$(BASE)' $(GO) run ./internal/tools/changed
 
 test-all: export CDCD_TEST_ALL = 1
 test-all: TIMEOUT = 2h

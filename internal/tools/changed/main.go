@@ -1,8 +1,8 @@
 // Command changed lints and tests the packages that a change can affect, for make test-changed:
 //
-//	changed [-n] [base]
+//	[BASE=commit] changed [-n]
 //
-// The change is the difference between the working tree and its common ancestor with base. The
+// The change is the difference between the working tree and its common ancestor with BASE. The
 // default base is the upstream branch of main, or else main. The command runs in the repository's root.
 package main
 
@@ -20,7 +20,7 @@ func main() {
 	dryRun := flag.Bool("n", false, "only print the affected packages")
 	flag.Parse()
 	signal.Notify(make(chan os.Signal, 1), os.Interrupt) // make receives it too, and stops the test servers
-	if err := run(context.Background(), flag.Arg(0), *dryRun); err != nil {
+	if err := run(context.Background(), os.Getenv("BASE"), *dryRun); err != nil {
 		fmt.Fprintln(os.Stderr, "FAIL:", err)
 		os.Exit(1)
 	}
