@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"sync"
@@ -38,13 +39,15 @@ type audit struct {
 // or else the beginning of two fixed seeds.
 func TestAudit(t *testing.T) {
 	t.Parallel()
+	duration, err := time.ParseDuration(cmp.Or(os.Getenv("CDCD_AUDIT"), "0s"))
+	if err != nil {
+		t.Fatalf("CDCD_AUDIT: %v", err)
+	}
 	fetch.Command(t, "pt-online-schema-change")
 	findBinary(t)
 	a := &audit{kafka: kafkatest.Start(t, kafkatest.Config{}), switches: known.Load(t, workload.Faults()...), tally: newTally(), families: 40, rounds: 12}
 	switch {
-	case os.Getenv("CDCD_AUDIT") != "":
-		duration, err := time.ParseDuration(os.Getenv("CDCD_AUDIT"))
-		must(t, err)
+	case duration > 0:
 		a.runFor(t, daemontest.Seed(t), duration)
 	case os.Getenv("CDCD_SEED") != "":
 		a.runSeed(t, daemontest.Seed(t))

@@ -9,6 +9,9 @@ import (
 	"sync"
 	"testing"
 
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+
 	"cdcd/internal/test/env/kafkatest"
 	"cdcd/internal/test/suite/audit/scenario"
 	"cdcd/internal/test/suite/audit/workload"
@@ -26,6 +29,8 @@ func readScenarios(t *testing.T, pattern string) map[string]scenario.Scenario {
 	all := map[string]scenario.Scenario{}
 	for _, path := range paths {
 		text, err := os.ReadFile(path)
+		must(t, err)
+		text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), text)
 		must(t, err)
 		if all[strings.TrimSuffix(filepath.Base(path), ".txt")], err = scenario.Parse(string(text)); err != nil {
 			t.Fatalf("%s: %v", path, err)

@@ -2,6 +2,7 @@
 package scenario
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -119,6 +120,9 @@ func Parse(text string) (s Scenario, _ error) {
 		default:
 			return s, fmt.Errorf("unexpected %q; expected settings, and then rounds with the steps %v", word, verbs)
 		}
+	}
+	if s.Rounds == nil {
+		return s, errors.New("the scenario has no round")
 	}
 	return s, nil
 }
