@@ -108,6 +108,8 @@ func (o *operator) remedyExposure(message string) {
 		o.edit("contract=off")
 	case strings.Contains(message, overridesProperty):
 		o.edit("override=off")
+	case strings.Contains(message, "transforms.") && c.settings.isOn("all-names"): // the filter cannot cover a keyless table
+		o.edit("drops=truncates")
 	default:
 		o.coverNames()
 	}

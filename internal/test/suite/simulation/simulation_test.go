@@ -26,7 +26,7 @@ func TestSimulation(t *testing.T) {
 	// Some garbage survives one collection, so that percentage alone would raise each goal above the last.
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(int64(runtime.GOMAXPROCS(0)) * 256 << 20))
 	seeds, switches := chooseSeeds(t), known.Load(t, knownFaults()...)
-	maxFailures := int64(daemontest.Setting(t, "CDCD_FAILURES", 1))
+	maxFailures := int64(max(daemontest.Setting(t, "CDCD_FAILURES", 1), 1))
 	var (
 		next, failures atomic.Int64
 		mu             sync.Mutex
@@ -127,6 +127,9 @@ func readScenarios(t *testing.T, pattern string) map[string]scenario {
 		s, err := parseScenario(text)
 		if err != nil {
 			t.Fatalf("%s: %v", path, err)
+		}
+		if strings.TrimSpace(text) == "" {
+			t.Fatalf("%s is empty", path)
 		}
 		scenarios[name] = s
 		if !strings.Contains(text, "server=") {
