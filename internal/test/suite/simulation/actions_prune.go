@@ -17,6 +17,7 @@ func pruneActions() []action {
 	readers := []string{"rewind", "seek", "reset", "lose-data-dir", "lose-state-topic", "edit-tables"}
 	return []action{
 		{name: "scratch", weight: 1, then: []string{"expire", "purge", "delete-connector"}, run: inApplication(churnTables)},
+		{name: "scratch-restart", weight: 2, run: offerPruning},
 		{name: "prune", weight: 2, then: readers, run: causePruning},
 	}
 }
@@ -31,6 +32,11 @@ func churnTables(w *world, _ arguments) {
 			query(w.ctx, w.app.session, "DROP TABLE "+table)
 		}
 	})
+}
+
+// offerPruning is like causePruning, but the servers keep their binlog, and so the connector its history.
+func offerPruning(w *world, _ arguments) {
+	w.play([]step{{action: "scratch"}, {wait: time.Second, action: "resume"}, {wait: time.Second, action: "wait"}})
 }
 
 // causePruning ends with a restart, after which a healthy connector without an archive prunes its history.
