@@ -101,6 +101,13 @@ func (g *Generator) alterWithPercona(t *oracle.Table) *proposal {
 	if p == nil || (g.link.isParent(t) && p.effects[0].orphansChildren()) { // the tool would fail halfway
 		return nil
 	}
+	for i := range p.effects[1:] { // the tool copies each child for its new constraint, which recomputes stored columns
+		child := &p.effects[1+i]
+		child.changed = map[string]bool{}
+		for _, c := range child.after.Columns {
+			child.changed[c.Name] = strings.Contains(c.Extra, "STORED")
+		}
+	}
 	p.steps = []scenario.Step{scenario.Percona.With(t.Name, clause)}
 	return p
 }
