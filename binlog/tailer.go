@@ -13,6 +13,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/mark"
+	"cdcd/internal/position"
 	"cdcd/internal/position/errant"
 	"cdcd/retry"
 	"cdcd/schema"
@@ -217,16 +218,10 @@ func (t *Tailer) connect(ctx context.Context) error {
 	plan.abandoned = t.abandoned
 	verified, err := verifyFingerprint(ctx, t.cfg, t.last)
 	t.witnessPending = errors.Is(err, errWitnessPending)
-	if t.cfg.Flavor == event.MySQL && plan.request.File == "" && (t.witnessPending || !t.connectedAt.IsZero()) {
-		// Verify that the server still has the GTIDs that were read. It may be a replica that was
-		// restored from a backup after the caller's check. Such a replica accepts the dump, and
-		// silently skips the transactions that receive those GTIDs later.
-		plan.verify = event.Position{GTIDs: t.last.GTIDs}
-	}
 	var s *dumpStream
 	if err == nil || t.witnessPending {
 		t.last.Fingerprint = verified
-		s, err = openDump(ctx, t.cfg, plan)
+		s, err = t.openVerified(ctx, &plan)
 	}
 	if err != nil {
 		return fmt.Errorf("open binlog of %s:%d at %s: %w", t.cfg.Host, t.cfg.Port, t.last, err)
@@ -244,6 +239,25 @@ func (t *Tailer) connect(ctx context.Context) error {
 	r.witness.Errant = t.cfg.Errant.ForStream(t.cfg.Server)
 	t.reader, t.connectedAt, t.checkedAt = r, time.Now(), time.Now()
 	return nil
+}
+
+// openVerified opens the dump of a plan. For a MySQL dump by GTIDs, it first verifies that the server still has
+// those that were read. It may be a replica that was restored from a backup after the caller's check. Such a
+// replica accepts the dump, and silently skips the transactions that receive those GTIDs later.
+func (t *Tailer) openVerified(ctx context.Context, plan *resumePlan) (*dumpStream, error) {
+	switch {
+	case t.cfg.Flavor != event.MySQL || plan.request.File != "":
+	case !t.connectedAt.IsZero():
+		plan.verify = event.Position{GTIDs: t.last.GTIDs}
+	case t.witnessPending: // a start that leads to the archive keeps the GTIDs that the server need not have
+		read, err := position.ParseSet(event.MySQL, t.last.GTIDs.String())
+		if err != nil {
+			return nil, err
+		}
+		required := read.Select(t.cfg.requires).Without(position.MySQLSet(t.cfg.Errant.GTIDs()))
+		plan.verify = event.Position{GTIDs: required.MySQL()}
+	}
+	return openDump(ctx, t.cfg, *plan)
 }
 
 // Next blocks until the next item is available. It reconnects transparently if the connection
