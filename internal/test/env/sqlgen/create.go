@@ -6,8 +6,7 @@ import (
 	"strings"
 )
 
-// Column is what a definition will be in information_schema, as far as the
-// choice of keys needs it.
+// Column predicts the fields of a definition in information_schema that the choice of keys needs.
 func (d *defined) planned() Column {
 	types := map[string]string{"bool": "tinyint", "char": "varchar", "compressed": "json", "binary": "varbinary", "spatial": "point"}
 	c := Column{Name: d.name, DataType: d.typ.class, Nullable: d.nullable, ColumnType: fmt.Sprintf("x(%d)", d.typ.size)}
@@ -83,13 +82,13 @@ func (g *Generator) tableOptions() string {
 	if g.maria {
 		options = append(options, g.Maybe(4, Pick(g, "PAGE_COMPRESSED=1", "`encrypted`=NO", "TRANSACTIONAL=1")))
 	}
-	text := ""
+	var text strings.Builder
 	for _, o := range options {
 		if o != "" {
-			text += Pick(g, " ", " ", ", ") + o
+			text.WriteString(Pick(g, " ", " ", ", ") + o)
 		}
 	}
-	return strings.TrimPrefix(text, ",")
+	return strings.TrimPrefix(text.String(), ",")
 }
 
 // storageOption returns a table option that does not affect the definition.

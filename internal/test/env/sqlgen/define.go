@@ -224,7 +224,7 @@ func (g *Generator) part(name, dataType string, length int) string {
 	return n + Pick(g, "", "", "", " ASC", " DESC")
 }
 
-// Keyable tells what can be part of an ordinary key.
+// Keyable reports whether a column of the type can be part of an ordinary key.
 func Keyable(dataType string) bool {
 	switch dataType {
 	case "json", "vector", "geometry", "point", "linestring", "polygon", "multipoint", "multilinestring", "multipolygon", "geomcollection", "geometrycollection":

@@ -175,15 +175,16 @@ func (g *Generator) versioning() {
 		start, end = start+", "+declare, end+", DROP s, DROP e"
 	}
 	block := "BEGIN NOT ATOMIC DECLARE EXIT HANDLER FOR SQLEXCEPTION DROP TABLE IF EXISTS " + name + "; CREATE TABLE " + name + " (a INT, b INT);"
+	var changes strings.Builder
 	for _, clause := range []string{
 		start,
 		Pick(g, "MODIFY a INT WITH SYSTEM VERSIONING", "ADD c INT WITHOUT SYSTEM VERSIONING FIRST", "ADD c INT WITH SYSTEM VERSIONING"),
 		Pick(g, "CHANGE b z BIGINT FIRST", "ADD KEY (b)", "DROP b", "ADD d TIMESTAMP(6) NULL"),
 		end,
 	} {
-		block += " SET STATEMENT system_versioning_alter_history=KEEP FOR ALTER TABLE " + name + " " + clause + ";"
+		changes.WriteString(" SET STATEMENT system_versioning_alter_history=KEEP FOR ALTER TABLE " + name + " " + clause + ";")
 	}
-	g.say(block, "END")
+	g.say(block+changes.String(), "END")
 }
 
 // alterAdded changes the default of a column that the same statement adds.

@@ -67,7 +67,7 @@ func (g *Generator) Prologue() []Statement {
 	return out
 }
 
-// Next returns what to run next: one statement, or a few that belong together.
+// Next returns the next statement, or a few that belong together.
 func (g *Generator) Next(st *State) []Statement {
 	g.st, g.out, g.rewritten = st, nil, false
 	g.session()
@@ -172,12 +172,11 @@ func (g *Generator) cased(s string) string {
 	if !g.Chance(20) {
 		return s
 	}
-	out := ""
-	for m := keyword.FindString(s); m != ""; m = keyword.FindString(s) {
-		out += strings.ToLower(m)
-		s = s[len(m):]
+	end := 0
+	for m := keyword.FindString(s); m != ""; m = keyword.FindString(s[end:]) {
+		end += len(m)
 	}
-	return out + s
+	return strings.ToLower(s[:end]) + s[end:]
 }
 
 // exec puts an attribute into an executable comment now and then.

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// State is what information_schema says of the databases of a sequence.
+// State describes the databases of a sequence, as read from information_schema.
 type State struct {
 	Databases []string
 	Tables    []*Table // by database and name

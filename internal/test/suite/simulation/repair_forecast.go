@@ -80,7 +80,7 @@ func hasUnpublishedRow(w *world, topic, table string) bool {
 // hadOmittedRow reports whether a row has no record, or had none at some time and was then updated or deleted.
 func hadOmittedRow(w *world, topic, table string, at time.Time) bool {
 	for _, c := range rowChecks(w, topic, table) {
-		if c.records != nil && c.records[0].before.exists() && c.records[0].written.After(at) {
+		if len(c.records) > 0 && c.records[0].before.exists() && c.records[0].written.After(at) {
 			return true
 		}
 	}
