@@ -24,6 +24,7 @@ func refusals() map[string][]string {
 		"the initial snapshot is incomplete":     noState,
 		"is complete only from":                  append(purged, earlyTarget),
 		"there is no binlog file":                purged,
+		"was purged during the query":            purged,
 		"no longer contains its rows":            purged,
 		"no transaction committed at or after":   append(purged, noLaterRows, "lag", "rotate", "prepare"),
 		"the old rows of the signal table":       {"level=1", "level=2"},
