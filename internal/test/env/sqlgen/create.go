@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Column predicts the fields of a definition in information_schema that the choice of keys needs.
+// planned predicts the fields of a definition in information_schema that the choice of keys needs.
 func (d *defined) planned() Column {
 	types := map[string]string{"bool": "tinyint", "char": "varchar", "compressed": "json", "binary": "varbinary", "spatial": "point"}
 	c := Column{Name: d.name, DataType: d.typ.class, Nullable: d.nullable, ColumnType: fmt.Sprintf("x(%d)", d.typ.size)}
