@@ -244,20 +244,31 @@ func (t *Tailer) connect(ctx context.Context) error {
 // openVerified opens the dump of a plan. For a MySQL dump by GTIDs, it first verifies that the server still has
 // those that were read. It may be a replica that was restored from a backup after the caller's check. Such a
 // replica accepts the dump, and silently skips the transactions that receive those GTIDs later.
-func (t *Tailer) openVerified(ctx context.Context, plan *resumePlan) (*dumpStream, error) {
-	switch {
-	case t.cfg.Flavor != event.MySQL || plan.request.File != "":
-	case !t.connectedAt.IsZero():
-		plan.verify = event.Position{GTIDs: t.last.GTIDs}
-	case t.witnessPending: // a start that leads to the archive keeps the GTIDs that the server need not have
-		read, err := position.ParseSet(event.MySQL, t.last.GTIDs.String())
-		if err != nil {
+func (t *Tailer) openVerified(ctx context.Context, plan *resumePlan) (_ *dumpStream, err error) {
+	if t.cfg.Flavor == event.MySQL && plan.request.File == "" && (t.witnessPending || !t.connectedAt.IsZero()) {
+		if plan.verify, err = t.requiredPosition(); err != nil {
 			return nil, err
 		}
-		required := read.Select(t.cfg.requires).Without(position.MySQLSet(t.cfg.Errant.GTIDs()))
-		plan.verify = event.Position{GTIDs: required.MySQL()}
 	}
 	return openDump(ctx, t.cfg, *plan)
+}
+
+// requiredPosition returns the GTIDs of t.last that the server must have. A position in the archive also
+// contains excluded and harmless errant ones.
+func (t *Tailer) requiredPosition() (event.Position, error) {
+	pos := t.last
+	if t.cfg.Errant == nil { // skipErrant does not adapt the position of a scan
+		pos = errant.Required(pos, t.cfg.Server)
+	}
+	if !t.connectedAt.IsZero() {
+		return event.Position{GTIDs: pos.GTIDs}, nil
+	}
+	read, err := position.ParseSet(event.MySQL, pos.GTIDs.String())
+	if err != nil {
+		return event.Position{}, err
+	}
+	required := read.Select(t.cfg.requires).Without(position.MySQLSet(t.cfg.Errant.GTIDs()))
+	return event.Position{GTIDs: required.MySQL()}, nil
 }
 
 // Next blocks until the next item is available. It reconnects transparently if the connection

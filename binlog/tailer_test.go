@@ -360,3 +360,15 @@ func TestTailer_NoServer(t *testing.T) {
 		t.Errorf("refused connection: %v", err)
 	}
 }
+
+// A scan has no registry, and may begin in the archive after a failover.
+func TestRequiredPosition_ErrantTransactions(t *testing.T) {
+	const source, replica = "cdcd0000-0000-1000-8000-000000000001", "cdcd0000-0000-1000-8000-000000000002"
+	start := event.Position{Flavor: event.MySQL, GTIDs: event.GTIDText(source + ":1-9," + replica + ":1"), Fingerprint: "\n=" + `[{"gtids":"` + replica + `:1"}]`}
+	for name, connectedAt := range map[string]time.Time{"first dump": {}, "return from the archive": time.Now()} {
+		tailer := Tailer{cfg: Config{Server: source}, last: start, connectedAt: connectedAt}
+		if got, err := tailer.requiredPosition(); err != nil || got.GTIDs.String() != source+":1-9" {
+			t.Errorf("%s: got %v and error %v, want %s:1-9", name, got.GTIDs, err, source)
+		}
+	}
+}
