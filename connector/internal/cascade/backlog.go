@@ -173,7 +173,7 @@ func (w *Watch) checkBacklog() {
 		w.checkChanges(id, c)
 	}
 	for id := range w.unreadable {
-		if len(w.changes) > 0 {
+		if len(w.changes) > 0 || w.lost {
 			w.mark(w.newCascade(append(w.findOwn(id), w.findDamagedBelow(id)...), "a change"+mayHaveCascaded+adviseGrant(id)))
 		}
 	}

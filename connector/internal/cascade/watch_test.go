@@ -184,6 +184,14 @@ func TestWatch_Backlog(t *testing.T) {
 		f.read("p c>p g>c")
 		f.wantMarks("c", "g")
 	})
+	runCase(t, "overflow and unreadable keys", func(f *fixture) {
+		for i := range 300 {
+			f.change(strconv.Itoa(i))
+		}
+		f.restart()
+		f.merge(&result{keys: advice.CascadingKeys{table("p"): nil, table("c"): nil, table("g"): nil}, unreadable: map[schema.ID]bool{table("c"): true}, position: position(100)})
+		f.wantMarks("c")
+	})
 	runCase(t, "missing key above an unread table", func(f *fixture) {
 		f.read("p c>p g>c")
 		f.restart()
