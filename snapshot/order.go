@@ -66,9 +66,15 @@ func (r *Reader) chooseFinalMarker() event.Snapshot {
 	for _, p := range r.progress.Tables { // it may omit complete tables
 		unread[p.ID] = !p.IsComplete() && p.ID != t.Table.Table.ID
 	}
+	emptyParts := map[*table]int{}
 	for _, b := range r.deferred {
-		if empty := b.part.table; b.end && len(empty.parts) == 1 {
-			delete(unread, empty.Table.Table.ID)
+		if b.end {
+			emptyParts[b.part.table]++
+		}
+	}
+	for other, n := range emptyParts {
+		if n == other.openParts {
+			delete(unread, other.Table.Table.ID)
 		}
 	}
 	hasLaterRows := func(other Table) bool { return unread[other.Table.ID] && !other.Outputs.ContractsOnly() }
