@@ -150,6 +150,10 @@ func (r *run) recordResult(rec *record, through mark.Serial) {
 	if slices.ContainsFunc(slices.Concat(r.marks, marks), func(m mark.Mark) bool { return m.Unverifiable != "" }) {
 		return // the marks are due once the output can be verified
 	}
+	if len(marks) == 0 { // a restored data directory may bring the cleared ones back
+		rec.Handled = handled{}
+		return
+	}
 	rec.Handled = handled{Identity: r.cfg.Identity, Through: through}
 	if i := slices.IndexFunc(marks, func(m mark.Mark) bool { return m.Reason == mark.Verify }); i >= 0 && (r.wait != nil || r.report.Results[0].HasDifferences()) {
 		rec.Handled.Own = marks[i].Serial
