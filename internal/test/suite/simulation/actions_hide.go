@@ -71,7 +71,11 @@ func noteRename(w *world, s step) {
 // mayExpose reports whether a rename justifies an exposedError. A column rule must normally follow it.
 func mayExpose(t *trace, message string) bool {
 	cannotFollow := strings.Contains(message, "transforms.") || strings.Contains(message, overridesProperty) || strings.Contains(message, property.Contracts)
+	// A table that returns unseen may be a copy of another, because all have the same columns.
+	reappeared := t.occurred("action", "drop") && t.occurred("effect", startedOver, "reloaded")
 	switch {
+	case !reappeared && !t.occurred("action", "rename-secret", "rename", "replace", "swap"):
+		return false
 	case strings.Contains(message, "whose unknown columns cannot be followed"):
 		return t.beganBelowLevel4() || t.occurred("option", "level=4")
 	case !cannotFollow && !t.occurred("effect", secretRenamed):
@@ -79,9 +83,10 @@ func mayExpose(t *trace, message string) bool {
 	case strings.Contains(message, "before the cluster is finalized"):
 		return t.beganBelowLevel4() || t.occurred("option", "level=4")
 	case strings.Contains(message, "a change that cdcd could not follow"):
-		return t.occurred("effect", startedOver, "undo", "tracking-edited") || t.occurred("action", "hidden-alter", "seek", "rewind") || t.occurred("option", "snapshot=always", "snapshot=recovery")
+		return t.occurred("effect", startedOver, "undo", "tracking-edited", doubtfulRename+" of "+secretTable) ||
+			t.occurred("action", "hidden-alter", "seek", "rewind") || t.occurred("option", "snapshot=always", "snapshot=recovery")
 	}
-	return cannotFollow && t.occurred("action", "rename", "replace")
+	return cannotFollow && (reappeared || t.occurred("action", "rename", "replace"))
 }
 
 // coverNames makes the column rule and the filters match every name.
@@ -108,7 +113,7 @@ func (o *operator) remedyExposure(message string) {
 		o.edit("contract=off")
 	case strings.Contains(message, overridesProperty):
 		o.edit("override=off")
-	case strings.Contains(message, "transforms.") && c.settings.isOn("all-names"): // the filter cannot cover a keyless table
+	case strings.Contains(message, "transforms.") && c.settings.isOn("all-names") && strings.Contains(message, keylessTable): // the filter cannot cover it
 		o.edit("drops=truncates")
 	default:
 		o.coverNames()

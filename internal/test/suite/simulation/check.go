@@ -103,8 +103,9 @@ func (c rowCheck) compareLast() []finding {
 	case !want.row.exists():
 		f.defect = extra
 	case slices.ContainsFunc(c.history[i:], func(ch change) bool { return !ch.row.exists() }):
-		if have.Note = want.row.Note; have == want.row { // no snapshot updates a key while it has no row
-			return nil
+		if have.Note != want.row.Note { // no snapshot updates a key while it has no row
+			have.Note = ""
+			return rowCheck{withoutNotes(c.history), []record{{after: have}}, c.dropsUpdates}.compareLast()
 		}
 		f.defect |= extra // a dropped key change may have hidden the row from a snapshot
 	}

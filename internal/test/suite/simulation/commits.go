@@ -36,6 +36,7 @@ func (m *commitMonitor) onCommit(s event.State) {
 		return
 	}
 	from, through := l.progress.lastPassed(previous), l.progress.lastPassed(s.Position)
+	from = max(from, stamp(l.finalized.Load())) // the commit may have begun when raft could not store a mark
 	for _, d := range causes {
 		if from < d.operation && d.operation <= through {
 			m.checkCause(d)

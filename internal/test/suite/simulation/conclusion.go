@@ -66,12 +66,19 @@ func writeStrictly(w *world) {
 		}
 	}
 	for _, m := range w.cluster.raft.marks() {
-		// A scheduled verification may find the differences that the repair had to leave.
-		mayDiffer := m.Reason == mark.Verify && forecastRepair(w, topicOf(w.cluster.settings, m.Output), m.Output.Table.String()).refusal != ""
-		if !mayDiffer && !slices.ContainsFunc(marks, func(old mark.Mark) bool { return old.Key == m.Key }) {
+		if !slices.ContainsFunc(marks, func(old mark.Mark) bool { return old.Key == m.Key }) && !isMarkOfRefusal(w, m) {
 			w.trace.violate("mark after strict writes", "%+v", m)
 		}
 	}
+}
+
+// isMarkOfRefusal reports whether a new mark describes a difference that the repair had to leave.
+func isMarkOfRefusal(w *world, m mark.Mark) bool {
+	topic, table := topicOf(w.cluster.settings, m.Output), m.Output.Table.String()
+	if m.KeyChanged { // if the connector did not read the DDL, it compares the keys before the next record
+		return !w.journal.hasKey(table) && slices.ContainsFunc(w.broker.read(w.ctx, topic), func(r *kgo.Record) bool { return r.Key != nil })
+	}
+	return m.Reason == mark.Verify && forecastRepair(w, topic, table).refusal != ""
 }
 
 // listCaptured returns the existing tables that have an output.

@@ -90,9 +90,8 @@ func (l *ledger) declareDelivery(s settings) {
 func (l *ledger) declareRewind(target stamp) {
 	from := l.progress.firstUnread()
 	switch {
-	case target != 0: // a time includes its whole second
-		second := l.journal.find(func(o operation) bool { return o.stamp >= target }).began.Truncate(time.Second)
-		from = min(from, l.journal.find(func(o operation) bool { return !o.began.Before(second) }).stamp)
+	case target != 0:
+		from = min(from, l.journal.firstInSecond(target))
 	case l.trace.hasCause([]string{"switch-kafka", "lag", "undo"}): // the state topic or the server is behind raft
 		from = 0
 	}

@@ -148,6 +148,12 @@ func (j *journal) find(match func(operation) bool) operation {
 	return lastOf(j.operations)
 }
 
+// firstInSecond returns the first operation in the second of a given one, because a reset to a time includes it.
+func (j *journal) firstInSecond(at stamp) stamp {
+	second := j.find(func(o operation) bool { return o.stamp >= at }).began.Truncate(time.Second)
+	return j.find(func(o operation) bool { return !o.began.Before(second) }).stamp
+}
+
 // findLast returns the last operation that matches, or the zero value.
 func (j *journal) findLast(match func(operation) bool) operation {
 	j.mu.Lock()

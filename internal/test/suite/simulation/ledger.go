@@ -172,13 +172,14 @@ func (l *ledger) forgetUndo() {
 
 // endDamage limits the open damage when a session stores a state.
 func (l *ledger) endDamage(sessionBegan time.Time, s event.State) {
+	isFirst := l.progress.stored.Load().Position.IsZero() // the connector queues its backfills after this state
 	unread, now := l.progress.store(s, l.firstUndone() != 0), l.journal.stamp()
 	l.update(func(d *damage) {
 		switch {
 		case hasInitialSnapshot(s):
 		case d.through == untilNextStart && !d.ended.After(sessionBegan):
 			d.through = now
-		case d.through == untilCaughtUp && unread > now && now > d.began && !hasQueuedSnapshot(s) && l.journal.queued.Load() == 0:
+		case d.through == untilCaughtUp && !isFirst && unread > now && now > d.began && !hasQueuedSnapshot(s) && l.journal.queued.Load() == 0:
 			d.through, d.ended = now, time.Now()
 		}
 	})

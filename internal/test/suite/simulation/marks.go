@@ -88,8 +88,8 @@ func (o *observer) explainsMark(s settings, key mark.Key) bool {
 	case key.Reason == mark.Verify:
 		wasFiltered := had("touch") && o.trace.occurred("option", "drops=filtered") && s["drops"] != "filtered"
 		return o.ledger.mayLackChanges(table, topicOf(s, key.Output)) || o.trace.occurred("option", "drops=updates") || wasFiltered
-	case key.Reason == mark.Replaced: // an undetectable restore can hide the rename that freed the name
-		return o.trace.occurred("effect", "hidden-undo") && had("rename-back")
+	case key.Reason == mark.Replaced: // the connector may have missed or doubted the rename that freed the name
+		return (o.trace.occurred("effect", "hidden-undo") || o.ledger.hasDoubtfulRename(table)) && had("rename-back")
 	case key.Reason == mark.Cascade && s.isOn("foreign-key") && strings.HasPrefix(table, childTable):
 		// cdcd reads foreign keys from the server, where DDL may already have changed them. The archive lacks the parent.
 		return s.isOn("archive") || had("rename", "swap", "replace", "drop", "undo")

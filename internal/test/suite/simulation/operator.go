@@ -249,7 +249,8 @@ func (o *operator) resetAfter(to connector.Target, skipped stamp) bool {
 func (o *operator) declareMove(from event.Position, skipped stamp) {
 	o.ledger.declareRewind(skipped)
 	o.ledger.declareRisks("reset", endsSnapshots|strandsPosition, "")
-	if skipped != 0 && (from.IsZero() || skipped <= o.ledger.progress.lastBeforeStream() || o.ledger.trace.hasCause(historyGaps())) {
+	resumes := o.cluster.settings["snapshot"] != "initial_only"
+	if skipped != 0 && (!resumes || from.IsZero() || skipped <= o.ledger.progress.lastBeforeStream() || o.ledger.trace.hasCause(historyGaps())) {
 		o.ledger.trace.count("effect", "reloaded")
 		o.ledger.touch("reloaded", "") // the connector takes the server's definitions, so the tables of later DDL are unknown
 	}

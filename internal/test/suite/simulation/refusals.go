@@ -11,6 +11,7 @@ import (
 func refusals() map[string][]string {
 	purged := []string{"purge", "expire", "restore", "failover", "reload-replica"}
 	unreachable := []string{"outage", "cut", "slow", "hold", "restore", "failover", "reload-replica"}
+	rewritten := []string{"restore"} // a file and an offset then refer to another binlog
 	noState := []string{beforeStream, "reset to kafka", startedOver, "lose-data-dir", "restore-data-dir", "lose-state-topic", "switch-kafka", "delivery=at-least-once"}
 	return map[string][]string{
 		"the cluster is unavailable":             {"lose-quorum", "kill-command"},
@@ -24,6 +25,9 @@ func refusals() map[string][]string {
 		"the initial snapshot is incomplete":     noState,
 		"is complete only from":                  append(purged, earlyTarget),
 		"there is no binlog file":                purged,
+		"is outside of":                          rewritten,
+		"no event begins at":                     rewritten,
+		"is inside a transaction":                rewritten,
 		"was purged during the query":            purged,
 		"no longer contains its rows":            purged,
 		"no transaction committed at or after":   append(purged, noLaterRows, "lag", "rotate", "prepare"),
@@ -34,8 +38,9 @@ func refusals() map[string][]string {
 		"has no stored table definitions":        noState,
 		"the server reached it while":            {"lag"},
 		"the server has purged":                  purged,
-		"cannot prove the table definitions":     slices.Concat(historyGaps(), purged, []string{earlyTarget}),
+		"cannot prove the table definitions":     append(historyGaps(), "restore", earlyTarget),
 		"the binlog contains no transaction":     append(purged, earlyTarget),
+		"the server has not reached":             {"lag", "undo"},
 		"the server does not have":               {"lag", "undo"},
 	}
 }
@@ -60,7 +65,7 @@ func checkRefusal(l *ledger, command string, target stamp, err error) {
 	circumstances := map[string]bool{
 		beforeStream: l.progress.firstUnread() == 0,
 		noLaterRows:  l.journal.findLast(func(o operation) bool { return o.stamp <= target }).position == l.journal.recent(0).position,
-		earlyTarget:  target <= l.progress.lastBeforeStream(),
+		earlyTarget:  min(target, l.journal.firstInSecond(target+1)-1) <= l.progress.lastBeforeStream(),
 	}
 	for phrase, causes := range refusals() {
 		applies := l.trace.hasCause(causes) || slices.ContainsFunc(causes, func(c string) bool { return circumstances[c] })

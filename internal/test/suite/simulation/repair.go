@@ -24,6 +24,11 @@ func repairTopics(w *world) {
 		marked[topic] = markedDefects(w, topic)
 	}
 	repairMarked(w)
+	for topic, table := range w.cluster.settings.outputs() {
+		if f := forecastRepair(w, topic, table); f.keepsHidden && f.refusal == "" && markedDefects(w, topic) != 0 {
+			runVerify(w.operator, false, table) // this also deletes the retained keys
+		}
+	}
 	report := runVerify(w.operator, false)
 	if w.cluster.settings.isOn("schedule") { // a concurrent run may have seen the differences, and marked them again
 		virtual.Sleep(verifyInterval / 4)
@@ -63,12 +68,13 @@ func repairMarked(w *world) {
 }
 
 // runVerify runs cdcd verify --repair.
-func runVerify(o *operator, marked bool) *verify.Report {
+func runVerify(o *operator, marked bool, tables ...string) *verify.Report {
 	cfg := must(o.cluster.parse(o.cluster.settings))
 	topics := must(topic.Open(o.ctx, topic.Config{Kafka: kafkaTarget(cfg, o.host, zap.NewNop()).Config, Timeout: commandTimeout}))
 	defer topics.Close()
 	report, err := verify.Run(o.ctx, verify.Options{
-		Config: &cfg, Daemon: verifiedConnector{o.cluster}, Topics: topics, Marked: marked, WorkDir: o.cluster.worker.DataDir, MaxFindings: 1,
+		Config: &cfg, Daemon: verifiedConnector{o.cluster}, Topics: topics, Marked: marked, Tables: tables,
+		WorkDir: o.cluster.worker.DataDir, MaxFindings: 1,
 		Confirm: func(context.Context, *verify.Report) (bool, error) { return true, nil },
 	})
 	return must(report, err)

@@ -7,6 +7,8 @@ type forecast struct {
 	refusal   string // the reason why nothing can be repaired, or ""
 	omitsRows bool   // a row that never had a record may be unwanted
 	keepsKeys bool   // the operator wants the keys of removed rows
+	// keepsHidden means that such keys exist, and that their records may have values that are now hidden.
+	keepsHidden bool
 }
 
 func forecastRepair(w *world, topic, table string) forecast {
@@ -15,6 +17,7 @@ func forecastRepair(w *world, topic, table string) forecast {
 		omitsRows: topic != contractTopic && w.trace.occurred("option", "snapshot=no_data", "snapshot=recovery"),
 		keepsKeys: s.keepsKeys(table),
 	}
+	f.keepsHidden = f.keepsKeys && w.ledger.wasTouched(table, []string{"hiding-edited"}) && listDifferences(w, topic, table)&extra != 0
 	switch {
 	case !w.app.exists(table):
 		f.refusal = "no table"

@@ -24,7 +24,7 @@ func stops() []stop {
 	lost := append([]string{"purge", "expire"}, replaced...)
 	startOver := func(w *world) { w.operator.reset("now") }
 	return []stop{
-		{phrase: exposedError, causes: []string{"rename-secret", "rename", "replace", "swap"}, check: mayExpose, fix: func(w *world) {
+		{phrase: exposedError, causes: []string{"rename-secret", "rename", "replace", "swap", "drop"}, check: mayExpose, fix: func(w *world) {
 			w.operator.remedyExposure(fmt.Sprint(w.cluster.status().Reason()))
 		}},
 		{phrase: "snapshot.mode=recovery", causes: []string{"snapshot=recovery"}, fixFirst: true, fix: func(w *world) { w.operator.edit("snapshot=initial") }},
