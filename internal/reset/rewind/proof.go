@@ -40,13 +40,9 @@ func proveDefinitions(ctx context.Context, s *search, current history, loadStart
 		}
 		p := newProof(s, sortByVersion(current))
 		p.exhausted = true
-		removed := newRemovedTables(current, p.tracker)
-		for i, step := range p.steps {
-			if p.steps[i].read = true; step.replayed {
-				removed.addStatement(step.ddl)
-			}
+		for i := range p.steps {
+			p.steps[i].read = true
 		}
-		p.entries = removed.appendTo(p.entries)
 		if err := p.run(ctx); err != nil {
 			return 0, nil, cmp.Or(ctx.Err(), refusef("cannot prove the table definitions of that time: %v; choose a later time, or take a new snapshot", cmp.Or(storedErr, err)))
 		}
@@ -143,6 +139,7 @@ func newProof(s *search, entries history) *proof {
 }
 
 func (p *proof) run(ctx context.Context) error {
+	var unproven []schema.DDL // the statements that could not be undone, the last one first
 	for i, s := range slices.Backward(p.steps) {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -153,7 +150,15 @@ func (p *proof) run(ctx context.Context) error {
 		if err := p.forgetChanged(s.ddl); err != nil {
 			return err
 		}
+		if p.exhausted {
+			unproven = append(unproven, s.ddl)
+		}
 	}
+	removed := newRemovedTables(p.entries, p.tracker)
+	for _, d := range slices.Backward(unproven) {
+		removed.addStatement(d)
+	}
+	p.entries = removed.appendTo(p.entries)
 	if err := p.tracker.Restore(p.entries, p.entries.version()); err != nil {
 		return err
 	}

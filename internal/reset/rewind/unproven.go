@@ -52,8 +52,8 @@ type removedTables struct {
 
 func newRemovedTables(current history, scratch *schema.Tracker) *removedTables {
 	r := &removedTables{scratch: scratch, ignored: map[schema.ID]bool{}}
-	for _, t := range current {
-		r.ignored[t.ID] = true
+	for id, t := range current.latest() {
+		r.ignored[id] = !t.Dropped || t.Unread != ""
 	}
 	return r
 }
