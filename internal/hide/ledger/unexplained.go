@@ -235,7 +235,7 @@ func (l *Ledger) resolve(id schema.ID, suspects []suspect) error {
 	taken := map[[2]hide.Name]bool{} // a candidate explains one column of each table
 	for _, s := range suspects {
 		claim := func(x part) [2]hide.Name { return [2]hide.Name{{Table: s.source.table.ID}, x.name()} }
-		i := slices.IndexFunc(s.candidates, func(x part) bool { return !taken[claim(x)] && l.covers(l.evaluate(x), s) })
+		i := slices.IndexFunc(s.candidates, func(x part) bool { return !taken[claim(x)] && l.findUncovered(x, s) == "" })
 		if i < 0 {
 			return l.explain(s)
 		}
@@ -244,8 +244,15 @@ func (l *Ledger) resolve(id schema.ID, suspects []suspect) error {
 	return nil
 }
 
-func (l *Ledger) covers(p protection, s suspect) bool {
-	return !slices.ContainsFunc(s.origins, func(o hide.Link) bool { return p.findLost(l.policy.evaluate(s.source, o)) != "" })
+// findUncovered returns a property that protects a suspect but not its candidate x, or "".
+func (l *Ledger) findUncovered(x part, s suspect) string {
+	p := l.evaluate(x)
+	for _, o := range s.origins {
+		if lost := p.findLost(l.policy.evaluate(s.source, o)); lost != "" {
+			return lost
+		}
+	}
+	return ""
 }
 
 func (l *Ledger) explain(s suspect) error {
@@ -253,7 +260,7 @@ func (l *Ledger) explain(s suspect) error {
 	lost := protection{published: true}.findLost(l.policy.evaluate(s.source, origin))
 	if len(s.candidates) == 1 {
 		return exposedf("%s may hold the data of %s, after a change that cdcd could not follow. Make %s cover it too; if it holds other data, undo that once the connector runs",
-			s.candidates[0].name(), s.source.name(), lost)
+			s.candidates[0].name(), s.source.name(), cmp.Or(l.findUncovered(s.candidates[0], s), lost))
 	}
 	return exposedf("%s no longer exists, after a change that cdcd could not follow. Make %s cover its new name or, if it was dropped, exempt only %s",
 		s.source.name(), lost, origin.Origin)
