@@ -76,6 +76,8 @@ func applyRemedy(w *world) bool {
 		followResetAdvice(w, message, "now")
 	case s.fix != nil:
 		s.fix(w)
+	case w.cluster.status().Phase != connector.Failed: // it may still recover by itself
+		return false
 	default:
 		w.trace.violate("stop without a remedy", "%s", message)
 		return false

@@ -9,7 +9,7 @@ import (
 // refusals returns a phrase of each error with which a command may refuse to change the connector's state, and
 // the actions, effects and options that justify it.
 func refusals() map[string][]string {
-	purged := []string{"purge", "expire", "restore", "failover", "reload-replica"}
+	purged := binlogLosses()
 	unreachable := []string{"outage", "cut", "slow", "hold", "restore", "failover", "reload-replica"}
 	rewritten := []string{"restore"} // a file and an offset then refer to another binlog
 	noState := []string{beforeStream, "reset to kafka", startedOver, "lose-data-dir", "restore-data-dir", "lose-state-topic", "switch-kafka", "delivery=at-least-once"}
@@ -38,7 +38,7 @@ func refusals() map[string][]string {
 		"has no stored table definitions":        noState,
 		"the server reached it while":            {"lag"},
 		"the server has purged":                  purged,
-		"cannot prove the table definitions":     append(historyGaps(), "restore", earlyTarget),
+		"cannot prove the table definitions":     append(historyGaps(), earlyTarget),
 		"the binlog contains no transaction":     append(purged, earlyTarget),
 		"the server has not reached":             {"lag", "undo"},
 		"the server does not have":               {"lag", "undo"},
@@ -47,7 +47,12 @@ func refusals() map[string][]string {
 
 // historyGaps lists the causes after which the schema history cannot prove the definitions of an earlier position.
 func historyGaps() []string {
-	return []string{startedOver, "reloaded", "undo", "purge", "expire", "hidden-alter", "captured-ddl=on", "snapshot=recovery", "level=1", "level=2", "lose-data-dir", "restore-data-dir"}
+	return append(binlogLosses(), startedOver, "reloaded", "undo", "hidden-alter", "captured-ddl=on", "snapshot=recovery", "level=1", "level=2", "lose-data-dir", "restore-data-dir")
+}
+
+// binlogLosses lists the actions after which a server lacks a part of its binlog. A failed primary rejoins from a backup.
+func binlogLosses() []string {
+	return []string{"purge", "expire", "restore", "failover", "reload-replica"}
 }
 
 // These causes describe the circumstances of a command.

@@ -21,7 +21,6 @@ func stops() []stop {
 	const archiveAhead = "the binlog archive contains transactions that the server does not have"
 	undone := []string{"undo"}
 	replaced := []string{"restore", "failover", "reload-replica"}
-	lost := append([]string{"purge", "expire"}, replaced...)
 	startOver := func(w *world) { w.operator.reset("now") }
 	return []stop{
 		{phrase: exposedError, causes: []string{"rename-secret", "rename", "replace", "swap", "drop"}, check: mayExpose, fix: func(w *world) {
@@ -29,7 +28,7 @@ func stops() []stop {
 		}},
 		{phrase: "snapshot.mode=recovery", causes: []string{"snapshot=recovery"}, fixFirst: true, fix: func(w *world) { w.operator.edit("snapshot=initial") }},
 		{phrase: "does not have transactions that were already read", causes: undone},
-		{phrase: "no longer has this part of its binlog", causes: lost, fix: startOver},
+		{phrase: "no longer has this part of its binlog", causes: binlogLosses(), fix: startOver},
 		{phrase: "occurs more than once in the binlog archive", causes: replaced, fix: startOver},
 		{phrase: archiveAhead, causes: []string{"undo", "lag"}, fix: func(w *world) {
 			if w.trace.times("stop", archiveAhead) > 2 && w.trace.occurred("effect", "undo") { // purged transactions follow the lost ones
