@@ -179,7 +179,13 @@ func (w *Watch) findUnarchived() binlog.Cascade {
 			hidden = append(hidden, w.findDamagedBelow(parent)...)
 		}
 	}
-	return w.newCascade(hidden, "changes may have cascaded from an uncaptured table, whose rows the binlog archive lacks")
+	hint := ""
+	for id := range w.unreadable { // its parent may be uncaptured too
+		if !w.cfg.Logged {
+			hidden, hint = slices.Concat(hidden, w.findOwn(id), w.findDamagedBelow(id)), adviseGrant(id)
+		}
+	}
+	return w.newCascade(hidden, "changes may have cascaded from an uncaptured table, whose rows the binlog archive lacks"+hint)
 }
 
 // Parent implements [binlog.Cascades].

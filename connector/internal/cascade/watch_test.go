@@ -256,6 +256,9 @@ func TestWatch_Unreadable(t *testing.T) {
 			f.change("p")
 			f.merge(&result{keys: advice.CascadingKeys{table("c"): nil}, unreadable: map[schema.ID]bool{table("c"): true}})
 			f.wantMarks(want...)
+			if got := f.findUnarchived().Outputs; len(got) != len(want) {
+				f.t.Errorf("got the outputs %v for an archived transaction, want %v", got, want)
+			}
 			p := f.Parent(table("p"), &event.Txn{})
 			if len(p.Delete.Outputs) != len(want) || len(p.Updates) != len(want) || strings.Contains(p.Delete.Text, "d.c, so GRANT") == logged {
 				f.t.Errorf("got the parent %+v", p)
