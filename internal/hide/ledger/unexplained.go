@@ -258,9 +258,15 @@ func (l *Ledger) findUncovered(x part, s suspect) string {
 func (l *Ledger) explain(s suspect) error {
 	origin := s.origins[0]
 	lost := protection{published: true}.findLost(l.policy.evaluate(s.source, origin))
+	for _, x := range s.candidates { // one of them may lack only a later property
+		if other := l.findUncovered(x, s); other != "" && other != lost {
+			lost = other
+			break
+		}
+	}
 	if len(s.candidates) == 1 {
 		return exposedf("%s may hold the data of %s, after a change that cdcd could not follow. Make %s cover it too; if it holds other data, undo that once the connector runs",
-			s.candidates[0].name(), s.source.name(), cmp.Or(l.findUncovered(s.candidates[0], s), lost))
+			s.candidates[0].name(), s.source.name(), lost)
 	}
 	return exposedf("%s no longer exists, after a change that cdcd could not follow. Make %s cover its new name or, if it was dropped, exempt only %s",
 		s.source.name(), lost, origin.Origin)
