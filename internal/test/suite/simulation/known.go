@@ -1,7 +1,11 @@
 package simulation
 
 import (
+	"strings"
+	"time"
+
 	"cdcd/connector"
+	"cdcd/internal/test/env/simnet"
 )
 
 // The known faults of cdcd. No check excuses them. Each is an option whose default makes a run avoid the fault,
@@ -28,12 +32,15 @@ const (
 	unknownDefinition = "unknown-definition"
 	// cascadedKey is a key that a cascade has moved, and that a repair deletes without adding the new one.
 	cascadedKey = "cascaded-key"
+	// unfencedWrite is a delayed request that overwrites a later session's records without a mark. It needs
+	// at-least-once delivery, which fences no producer.
+	unfencedWrite = "unfenced-write"
 )
 
 func knownFaults() []string {
 	return []string{
 		purgedRestore, undoneDefinition, hangingState, missingFingerprint, keylessRecords, expiredMark,
-		filteredDeletes, renamedRows, unknownDefinition, cascadedKey,
+		filteredDeletes, renamedRows, unknownDefinition, cascadedKey, unfencedWrite,
 	}
 }
 
@@ -70,6 +77,14 @@ func avoidUndoneDefinition(w *world) {
 	hasDDL := w.trace.occurred("action", listNames(append(ddlActions(), hideActions()...))...)
 	if hasDDL && w.trace.occurred("effect", "hidden-undo") && avoids(w, undoneDefinition) {
 		w.operator.reset(connector.ToNow)
+	}
+}
+
+// delayPeer delays the data to and from a peer for some time, unless a write could then arrive after those of the next session.
+func delayPeer(w *world, peer string, delay, duration time.Duration) {
+	isKafka := peer == "kafka" || strings.HasPrefix(peer, "broker")
+	if !isKafka || !w.scenario.mentions("delivery=at-least-once") || !avoids(w, unfencedWrite) {
+		w.network.disturb(peer, simnet.Link{Delay: delay}, duration)
 	}
 }
 
