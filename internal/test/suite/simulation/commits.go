@@ -36,7 +36,6 @@ func (m *commitMonitor) onCommit(s event.State) {
 		return
 	}
 	from, through := l.progress.lastPassed(previous), l.progress.lastPassed(s.Position)
-	from = max(from, stamp(l.finalized.Load())) // the commit may have begun when raft could not store a mark
 	for _, d := range causes {
 		if from < d.operation && d.operation <= through {
 			m.checkCause(d)
@@ -62,7 +61,8 @@ func (m *commitMonitor) checkCause(d damage) {
 			continue
 		}
 		trace.count("commit", "passed a cause")
-		if !m.isMarked(topic, d) && m.keepsOldRow(topic, d) {
+		// The commit may have begun before finalize.
+		if !m.isMarked(topic, d) && !m.observer.ledger.wasMarkedEarly(topic, d) && m.keepsOldRow(topic, d) {
 			trace.violate("position before its mark", "a commit has passed operation %d (%s), but raft has no mark of topic %s", d.operation, d.source, topic)
 		}
 	}

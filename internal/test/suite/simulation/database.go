@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-mysql-org/go-mysql/mysql"
@@ -22,6 +23,8 @@ type database struct {
 	gtids   bool
 	servers []server
 	primary int // an index in servers
+	// reloaded is set for each server that was loaded from a dump. The operator reads it too.
+	reloaded [2]atomic.Bool
 }
 
 func startDatabase(start backend, network *simnet.Network, s settings, onError func(error)) *database {
@@ -118,6 +121,7 @@ func (d *database) promote() {
 // reloadReplica replaces the replica's data, if there is one, with a dump of the primary.
 func (d *database) reloadReplica() {
 	if len(d.servers) > 1 {
+		d.reloaded[1-d.primary].Store(true)
 		d.source().backUp()(d.replica(), false)
 		d.replica().follow(d.source())
 	}

@@ -72,6 +72,13 @@ func (n *network) attach() *simnet.Host {
 
 func (n *network) repoint(server int) { n.update(func() { n.alias = serverAddress(server) }) }
 
+// pointsTo reports whether the connector's single address leads to a server.
+func (n *network) pointsTo(server int) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.alias == serverAddress(server)
+}
+
 // disturb applies a fault to the links to a peer for some time.
 func (n *network) disturb(peer string, fault simnet.Link, d time.Duration) {
 	var address string

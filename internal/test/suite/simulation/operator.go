@@ -167,6 +167,9 @@ func (o *operator) editState(command string, makePlan func(reset.Planner) (edit,
 	for _, name := range []string{"snapshot", "delivery", "level"} { // the command also uses settings that have never run
 		o.ledger.trace.count("option", name+"="+c.settings[name])
 	}
+	if o.mayUseReloadedServer() {
+		o.ledger.trace.count("effect", reloadedServer)
+	}
 	planner := o.loadStored()
 	e, err := makePlan(planner)
 	if err == nil {
@@ -208,6 +211,15 @@ func (o *operator) editState(command string, makePlan func(reset.Planner) (edit,
 	}
 	o.declareMove(before.Position, e.skipped)
 	return true
+}
+
+func (o *operator) mayUseReloadedServer() bool {
+	for i := range o.db.servers {
+		if o.db.reloaded[i].Load() && (o.cluster.settings["topology"] == "list" || o.cluster.network.pointsTo(i)) {
+			return true
+		}
+	}
+	return false
 }
 
 func (o *operator) openStore() *store {

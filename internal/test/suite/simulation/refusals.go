@@ -45,9 +45,15 @@ func refusals() map[string][]string {
 	}
 }
 
+// reloadedServer is the effect of a command whose server was loaded from a dump, and so lacks the earlier binlog.
+const reloadedServer = "reloaded-server"
+
 // historyGaps lists the causes after which the schema history cannot prove the definitions of an earlier position.
 func historyGaps() []string {
-	return append(binlogLosses(), startedOver, "reloaded", "undo", "hidden-alter", "captured-ddl=on", "snapshot=recovery", "level=1", "level=2", "lose-data-dir", "restore-data-dir")
+	return []string{
+		startedOver, "reloaded", "undo", "purge", "expire", "restore", reloadedServer,
+		"hidden-alter", "captured-ddl=on", "snapshot=recovery", "level=1", "level=2", "lose-data-dir", "restore-data-dir",
+	}
 }
 
 // binlogLosses lists the actions after which a server lacks a part of its binlog. A failed primary rejoins from a backup.

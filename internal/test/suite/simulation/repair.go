@@ -44,7 +44,8 @@ func repairTopics(w *world) {
 		case f.refusal == "":
 			w.trace.count("repair", "complete")
 			f.checkRows(w, topic, table, describeResult(report.Results[i]))
-			checkUnmarked(w, topic, report.Marks)
+			f.keepsHidden = false // the operator has run the command for it
+			f.checkUnmarked(w, topic, report.Marks)
 		case !isRefused(w, report.Results[i], topic, marked[topic]):
 			w.trace.violate("repair without its refusal", "topic %s, %s: %+v", topic, f.refusal, describeResult(report.Results[i]))
 		default:

@@ -66,9 +66,8 @@ func auditRepaired(w *world, v status.Verification, settled time.Time) {
 		return
 	}
 	// Only the operator may publish omitted rows, so their mark stays, even if the stream changes them later.
-	// The same applies to the deletes of retained keys.
-	if !f.keepsHidden && (!f.omitsRows || !hadOmittedRow(w, topic, table, v.Time.Add(-maxScanTime))) {
-		checkUnmarked(w, topic, v)
+	if !f.omitsRows || !hadOmittedRow(w, topic, table, v.Time.Add(-maxScanTime)) {
+		f.checkUnmarked(w, topic, v)
 	}
 	// A write outside the binlog may have followed the scan of a run that ended later.
 	if !v.Time.Before(settled) && (s.isOn("schedule") || !w.ledger.wasTouched(table, []string{"hidden-write"})) {

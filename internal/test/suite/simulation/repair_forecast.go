@@ -1,6 +1,10 @@
 package simulation
 
-import "time"
+import (
+	"time"
+
+	"cdcd/internal/mark"
+)
 
 // forecast is what a repair must leave of a topic's damage. It depends only on the scenario.
 type forecast struct {
@@ -53,10 +57,10 @@ func (f forecast) checkRows(w *world, topic, table string, outcome any) {
 	}
 }
 
-// checkUnmarked requires that a repaired topic has no mark.
-func checkUnmarked(w *world, topic string, outcome any) {
+// checkUnmarked requires that a repaired topic has no mark, except for the hidden values of retained keys.
+func (f forecast) checkUnmarked(w *world, topic string, outcome any) {
 	for _, m := range w.cluster.raft.marks() {
-		if topicOf(w.cluster.settings, m.Output) == topic {
+		if topicOf(w.cluster.settings, m.Output) == topic && (!f.keepsHidden || m.Reason != mark.Values) {
 			w.trace.violate("mark after a repair", "%s %s (%s); the outcome is %+v", topic, m.Reason, m.Cause, outcome)
 		}
 	}
