@@ -102,7 +102,7 @@ func (o *operator) coverNames() {
 func (o *operator) remedyExposure(message string) {
 	_, former, mayExempt := strings.Cut(message, "exempt only ")
 	switch c := o.cluster; {
-	case strings.Contains(message, "Run cdcd cluster finalize and restart"):
+	case strings.Contains(message, "Run cdcd cluster finalize and restart"), strings.Contains(message, "or run cdcd cluster finalize") && c.settings.isOn("all-names"):
 		o.finalize()
 		c.reconcile(o.ctx)
 	case mayExempt && c.settings.isOn("all-names"):

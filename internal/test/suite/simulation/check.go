@@ -95,7 +95,7 @@ func (c rowCheck) compareLast() []finding {
 	// A row that returns with a rename is as old as its first appearance.
 	f := finding{defect: stale, stamp: c.history[c.firstState(want.row, 0)].stamp, last: current.committed}
 	if !want.row.exists() {
-		f.stamp = c.history[c.removedState(have, i)].stamp
+		f.stamp, f.last = c.history[c.removedState(have, i)].stamp, want.committed
 	}
 	switch {
 	case !have.exists():

@@ -61,8 +61,7 @@ func (m *commitMonitor) checkCause(d damage) {
 			continue
 		}
 		trace.count("commit", "passed a cause")
-		// The commit may have begun before finalize.
-		if !m.isMarked(topic, d) && !m.observer.ledger.wasMarkedEarly(topic, d) && m.keepsOldRow(topic, d) {
+		if !m.isMarked(topic, d) && !m.observer.ledger.needsNoMark(topic, d) && m.keepsOldRow(topic, d) {
 			trace.violate("position before its mark", "a commit has passed operation %d (%s), but raft has no mark of topic %s", d.operation, d.source, topic)
 		}
 	}

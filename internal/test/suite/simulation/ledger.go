@@ -214,13 +214,12 @@ func (l *ledger) mayLackChanges(table, topic string) bool {
 	})
 }
 
-// wasMarkedEarly reports whether cdcd has logged a mark for a cause while raft could not store it.
-func (l *ledger) wasMarkedEarly(topic string, cause damage) bool {
+// needsNoMark reports whether the mark of a cause was dismissed, or was logged while raft could not store it.
+func (l *ledger) needsNoMark(topic string, cause damage) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.ContainsFunc(l.admitted, func(a damage) bool {
-		isEarly := a.evidence == byNothing && cause.operation <= a.began && a.began <= stamp(l.finalized.Load())
-		return isEarly && matches(a.topic, topic) && a.defects&cause.defects != 0
+		return a.evidence == byNothing && cause.operation <= a.began && matches(a.topic, topic) && a.defects&cause.defects != 0
 	})
 }
 
