@@ -162,7 +162,9 @@ func (k *Kafka) refreshTopics(ctx context.Context, names []string) error {
 	if resp != nil {
 		err = errors.Join(err, k.applyLeaders(resp))
 	}
-	k.stale = k.stale || err != nil
+	if err != nil {
+		k.requestRefresh()
+	}
 	return err
 }
 
