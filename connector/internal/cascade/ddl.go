@@ -113,7 +113,10 @@ func (w *Watch) Follow(d schema.DDL, before event.Position, changes []schema.Cha
 func (w *Watch) forget(id schema.ID) {
 	w.setKeys(id, nil)
 	delete(w.created, id)
-	delete(w.unreadable, id)
+	if w.unreadable[id] {
+		delete(w.unreadable, id)
+		w.invalidate()
+	}
 	delete(w.surplus, id)
 	delete(w.parents, id)
 	if w.dormant {

@@ -256,12 +256,17 @@ func TestWatch_Unreadable(t *testing.T) {
 			f.change("p")
 			f.merge(&result{keys: advice.CascadingKeys{table("c"): nil}, unreadable: map[schema.ID]bool{table("c"): true}})
 			f.wantMarks(want...)
-			if got := f.findUnarchived().Outputs; len(got) != len(want) {
+			if got := f.Unarchived().Outputs; len(got) != len(want) {
 				f.t.Errorf("got the outputs %v for an archived transaction, want %v", got, want)
 			}
 			p := f.Parent(table("p"), &event.Txn{})
 			if len(p.Delete.Outputs) != len(want) || len(p.Updates) != len(want) || strings.Contains(p.Delete.Text, "d.c, so GRANT") == logged {
 				f.t.Errorf("got the parent %+v", p)
+			}
+			replace := schema.DDL{Database: "d", Statement: "CREATE OR REPLACE TABLE c (id INT PRIMARY KEY)"}
+			f.Follow(replace, position(30), []schema.Change{{Kind: schema.Dropped, ID: table("c")}, {Kind: schema.Created, ID: table("c")}})
+			if got := f.Unarchived().Outputs; len(got) > 0 {
+				f.t.Errorf("got the outputs %v after the table was created without keys", got)
 			}
 		})
 	}
