@@ -307,6 +307,10 @@ func TestLedger(t *testing.T) {
 		{"lost without successor", exclude, []string{"unread ALTER TABLE c DROP name, CHANGE ssn name TEXT", "load !! s.c.ssn no longer exists"}, 0, ""},
 		{"lost swap", exclude, []string{"unread " + swap, "load !! s.c.name may hold"}, 0, ""},
 		{"lost and replaced", exclude, []string{"unread " + rename + ", ADD ssn TEXT", "load !! s.c.x may hold"}, 0, ""},
+		{"two lost for one", exclude + `,s\.c\.(name|x)`, []string{"unread ALTER TABLE c DROP name, CHANGE ssn x TEXT", "load !! s.c.ssn no longer exists"}, 0, ""},
+		{"lost with two rules", exclude + `,s\.c\.(a|y); ` + script + "value.after.ssn != 'a'", []string{
+			"unread " + rename + ", ADD a INT", "load !! Make column.exclude.list and transforms.h cover",
+		}, 0, ""},
 		{"lost table", exclude, []string{"unread " + rename + ", RENAME TO d", "load !! s.d.x may hold"}, 0, ""},
 		{"lost in swap", exclude, []string{"CREATE TABLE other.d (id INT, name TEXT, x TEXT)", "RENAME TABLE c TO other.c, other.d TO c !! s.c.x may hold"}, 0, ""},
 		{"lost to former name", exclude + `,s\.c\.y`, []string{rename, "RENAME TABLE c TO d", "ALTER TABLE d CHANGE x z TEXT", "RENAME TABLE d TO c", "ALTER TABLE c CHANGE z y TEXT, RENAME TO d", "unread RENAME TABLE d TO c", "load => c(name)"}, 0, ""},

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"cdcd/internal/hide"
@@ -255,21 +256,24 @@ func (l *Ledger) findUncovered(x part, s suspect) string {
 	return ""
 }
 
+// explain returns the error for a suspect whose candidates are all uncovered, or explain other columns.
 func (l *Ledger) explain(s suspect) error {
-	origin := s.origins[0]
-	lost := protection{published: true}.findLost(l.policy.evaluate(s.source, origin))
-	for _, x := range s.candidates { // one of them may lack only a later property
-		if other := l.findUncovered(x, s); other != "" && other != lost {
-			lost = other
-			break
+	var lost []string
+	for _, x := range s.candidates {
+		if name := l.findUncovered(x, s); name != "" && !slices.Contains(lost, name) {
+			lost = append(lost, name)
 		}
 	}
-	if len(s.candidates) == 1 {
+	origin := s.origins[0]
+	switch {
+	case lost == nil:
+		lost = []string{protection{published: true}.findLost(l.policy.evaluate(s.source, origin))}
+	case len(s.candidates) == 1:
 		return exposedf("%s may hold the data of %s, after a change that cdcd could not follow. Make %s cover it too; if it holds other data, undo that once the connector runs",
-			s.candidates[0].name(), s.source.name(), lost)
+			s.candidates[0].name(), s.source.name(), lost[0])
 	}
 	return exposedf("%s no longer exists, after a change that cdcd could not follow. Make %s cover its new name or, if it was dropped, exempt only %s",
-		s.source.name(), lost, origin.Origin)
+		s.source.name(), strings.Join(lost, " and "), origin.Origin)
 }
 
 // assume links each candidate in an uncaptured table to its suspect, in case the table is published later.
