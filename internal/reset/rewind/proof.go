@@ -154,7 +154,7 @@ func (p *proof) run(ctx context.Context) error {
 			unproven = append(unproven, s.ddl)
 		}
 	}
-	removed := newRemovedTables(p.entries, p.tracker) // it also includes a view or an absent table, which costs a mark
+	removed := newRemovedTables(p.entries, p.tracker) // a view or an absent table counts too, and may get a needless mark
 	for _, d := range slices.Backward(unproven) {
 		removed.addStatement(d)
 	}
