@@ -219,7 +219,8 @@ func (l *ledger) needsNoMark(topic string, cause damage) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.ContainsFunc(l.admitted, func(a damage) bool {
-		return a.evidence == byNothing && cause.operation <= a.began && matches(a.topic, topic) && a.defects&cause.defects != 0
+		isTopic := matches(a.table, cause.table) && matches(a.topic, topic)
+		return isTopic && a.evidence == byNothing && cause.operation <= a.began && a.defects&cause.defects != 0
 	})
 }
 
