@@ -56,6 +56,10 @@ type Config struct {
 	// acknowledged all records before it. It is called in order from one goroutine, and must
 	// not call Flush or Close.
 	OnCommit func(event.State)
+
+	// discardsUnsent makes a close or a crash reset the connections. The operating system would otherwise
+	// deliver their requests when a network outage ends, after the records of the next session.
+	discardsUnsent bool
 }
 
 // TopicDefaults holds the settings for creating missing topics.

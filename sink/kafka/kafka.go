@@ -80,6 +80,7 @@ func Open(ctx context.Context, c Config) (*Kafka, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.discardsUnsent = true
 	cl, err := newClient(c)
 	if err != nil {
 		return nil, err

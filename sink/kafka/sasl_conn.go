@@ -46,6 +46,9 @@ func (c Config) DialBroker(ctx context.Context, network, address string) (net.Co
 		dial = (&net.Dialer{Timeout: 3 * time.Second}).DialContext
 	}
 	conn, err := dial(ctx, network, address)
+	if tcp, ok := conn.(*net.TCPConn); ok && c.discardsUnsent {
+		_ = tcp.SetLinger(0) // it fails only if the connection is closed
+	}
 	if err != nil || c.TLS == nil {
 		return conn, err
 	}

@@ -21,6 +21,7 @@ const (
 	causeStuck     = "a transaction from before the connector's start lacks its marker, and may be committed"
 	causeShort     = "a partition has lost a part of the last commits before a crash"
 	causeKeysMoved = "partitions were added to the topic, so its keys have moved"
+	causeLate      = "a delayed request of an earlier session has written old changes after newer ones"
 )
 
 // watch implements [mark.Watch]. docs/internals/exactly-once.md describes its rules. Kafka.mu guards
@@ -35,7 +36,8 @@ type watch struct {
 	active      bool                        // records were written, or a check has failed, since the last round
 	reports     int                         // counts the marked topics
 	resumed     bool
-	producerIDs []int64 // the connector's IDs before and after the takeover; constant after Resume
+	producerIDs []int64        // the connector's IDs before and after the takeover; constant after Resume
+	unfenced    map[int64]bool // the result of listUnfenced; constant after Resume
 	// reporting is set while Damaged holds Kafka.mu, for which the node's offset mirror must not wait.
 	reporting atomic.Bool
 	// toComplete holds the hanging partitions for the committer's next empty transaction.
@@ -59,6 +61,8 @@ type watchedTopic struct {
 
 	writes  uint64 // counts the acknowledged batches
 	emptyAt int    // a new partition count at which the topic had no records, or 0
+
+	shared bool // this session has warned of another producer
 
 	missing     bool // at the last check
 	deniedSince time.Time
@@ -88,7 +92,8 @@ type evidence struct {
 	stable       int64 // the highest last stable offset that a check has found
 	written      bool  // this session has written records
 	firstOffset  int64 // that of the first of them
-	baseline     int64 // the high watermark at baselineTime, before any of them
+	gap          int64 // the offset of other records after the first of them, or 0; awaits readGaps
+	baseline     int64 // the high watermark at baselineTime, before this session's records
 	baselineTime time.Time
 	recorded     extent // the commit that raft had at the start
 	foreign      bool   // no transaction of this connector is open before the baseline
@@ -261,6 +266,7 @@ func (w *watch) recordWrite(write partitionWrite, now time.Time) {
 	}
 	w.active, p.suspect, p.topic.missing = true, 0, false
 	p.topic.writes, p.topic.emptyAt = p.topic.writes+1, 0
+	w.observeOffset(p, base)
 	if !p.written {
 		p.written, p.firstOffset = true, base
 		if w.txn != nil && p.topic.loaded && p.baselineTime.IsZero() && b.sequence == 0 {

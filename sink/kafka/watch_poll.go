@@ -129,6 +129,7 @@ func (w *watch) checkPartitions(ctx context.Context) {
 		return
 	}
 	w.completeHanging(ctx, w.checkStableOffsets(ctx))
+	w.readGaps(ctx)
 	if len(w.newProbes(w.needsBaseline)) > 0 && w.awaitRound(ctx) {
 		w.readBaselines(ctx)
 	}
@@ -290,6 +291,8 @@ func (w *watch) checkStableOffsets(ctx context.Context) (blocked []*probe) {
 			// The records precede the upgrade to this release, a mark, or the loss of raft.
 			w.storeIdentity(p.topic)
 			w.setCommitted(p, extent{End: r.offset}, time.Now())
+		case !w.isWriting(p):
+			w.observeOffset(p, r.offset)
 		}
 		p.suspectShort(r.offset)
 		return ""

@@ -23,6 +23,7 @@ type probe struct {
 	generation        int64
 	committed, unread extent
 	refetchBytes      int
+	gap               int64
 	search            commitSearch
 
 	err     error
@@ -36,7 +37,7 @@ func (p *watchedPartition) newProbe() *probe {
 	return &probe{
 		topicPartition: topicPartition{p.topic.name, p.index}, partition: p, leader: p.leader,
 		generation: p.topic.identity.Generation, committed: p.committed, unread: p.unread, search: p.search,
-		refetchBytes: p.refetchBytes,
+		refetchBytes: p.refetchBytes, gap: p.gap,
 	}
 }
 

@@ -97,6 +97,7 @@ func (w *watch) Resume() {
 	w.readLevel()
 	w.withLock(func() {
 		w.load()
+		w.unfenced = w.listUnfenced()
 		w.reportUncompleted()
 		w.resumed, w.producerIDs = true, append(w.producerIDs, w.k.owner.id)
 	})

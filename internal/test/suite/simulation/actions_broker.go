@@ -20,7 +20,7 @@ func brokerFaults() []action {
 		{name: "restart-broker", weight: 3, args: []argument{numberBelow(3), durationUpTo(20 * time.Second)}, needs: hasPeers, run: restartBroker},
 		// The data of a moment is delayed, and may arrive after its sender has timed out or crashed.
 		{name: "hold", weight: 1, args: []argument{oneOf("kafka", "broker0", "broker1", "database"), durationUpTo(45 * time.Second)}, then: maybeRestart, run: func(w *world, args arguments) {
-			delayPeer(w, args[0], args.duration(1), 50*time.Millisecond)
+			w.network.disturb(args[0], simnet.Link{Delay: args.duration(1)}, 50*time.Millisecond)
 		}},
 	}
 }

@@ -97,6 +97,7 @@ func switchKafka(w *world, args arguments) {
 	w.broker, w.kafkaCopy = startBroker(w.ctx, w.network, id, kept), nil
 	w.repairs.broker.Store(w.broker)
 	watchSecrets(w)
+	watchLateWrites(w)
 	w.operator.onMirror = true
 	w.cluster.startNode(w.ctx)
 }

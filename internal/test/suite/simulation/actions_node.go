@@ -25,7 +25,7 @@ func nodeFaults() []action {
 			w.network.disturb(args[0], simnet.Link{Down: true}, args.duration(1))
 		}},
 		{name: "slow", weight: 3, args: []argument{anyPeer, durationUpTo(2 * time.Second)}, run: func(w *world, args arguments) {
-			delayPeer(w, args[0], args.duration(1), 10*time.Second)
+			w.network.disturb(args[0], simnet.Link{Delay: args.duration(1)}, 10*time.Second)
 		}},
 		{name: "lose-quorum", weight: 2, args: []argument{durationUpTo(10 * time.Second)}, run: func(w *world, args arguments) { w.cluster.raft.loseQuorum(args.duration(0)) }},
 		{name: "lose-data-dir", weight: 2, risks: strandsPosition, run: func(w *world, _ arguments) { replaceRaft(w, newRaft(w.trace, w.cluster.raft.level())) }},

@@ -1,12 +1,6 @@
 package simulation
 
-import (
-	"strings"
-	"time"
-
-	"cdcd/connector"
-	"cdcd/internal/test/env/simnet"
-)
+import "cdcd/connector"
 
 // The known faults of cdcd. No check excuses them. Each is an option whose default makes a run avoid the fault,
 // and has a scenario in testdata/known that must fail.
@@ -32,8 +26,7 @@ const (
 	unknownDefinition = "unknown-definition"
 	// cascadedKey is a key that a cascade has moved, and that a repair deletes without adding the new one.
 	cascadedKey = "cascaded-key"
-	// unfencedWrite is a delayed request that overwrites a later session's records without a mark. It needs
-	// at-least-once delivery, which fences no producer.
+	// unfencedWrite is a late write that gets no mark, because the session that it overwrites ends before its next check.
 	unfencedWrite = "unfenced-write"
 )
 
@@ -77,14 +70,6 @@ func avoidUndoneDefinition(w *world) {
 	hasDDL := w.trace.occurred("action", listNames(append(ddlActions(), hideActions()...))...)
 	if hasDDL && w.trace.occurred("effect", "hidden-undo") && avoids(w, undoneDefinition) {
 		w.operator.reset(connector.ToNow)
-	}
-}
-
-// delayPeer delays the data to and from a peer for some time, unless a write could then arrive after those of the next session.
-func delayPeer(w *world, peer string, delay, duration time.Duration) {
-	isKafka := peer == "kafka" || strings.HasPrefix(peer, "broker")
-	if !isKafka || !w.scenario.mentions("delivery=at-least-once") || !avoids(w, unfencedWrite) {
-		w.network.disturb(peer, simnet.Link{Delay: delay}, duration)
 	}
 }
 

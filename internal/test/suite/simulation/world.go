@@ -93,6 +93,7 @@ func openWorld(ctx context.Context, played scenario, start backend, t *trace, di
 	w.repairs = newRepairMonitor(t, w.journal)
 	w.repairs.broker.Store(w.broker)
 	watchSecrets(w)
+	watchLateWrites(w)
 	w.cluster = newCluster(w.network, &observer{repairs: w.repairs, ledger: w.ledger, trace: t, inserted: map[string]obligation{}}, s, dir)
 	w.operator = newOperator(ctx, w.cluster, w.db)
 	w.cluster.startNode(ctx)

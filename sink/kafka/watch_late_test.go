@@ -1,0 +1,83 @@
+package kafka
+
+import (
+	"errors"
+	"io"
+	"net"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
+
+	"cdcd/internal/test/env/virtual"
+)
+
+func TestWatch_LateWrite(t *testing.T) {
+	for name, tt := range map[string]struct {
+		before, after     int // the new session's commits around the other write
+		stranger, noFetch bool
+		want              []string
+		warnings          int
+	}{
+		"at the end":           {before: 1, want: []string{causeLate}},
+		"between two commits":  {before: 1, after: 1, want: []string{causeLate}},
+		"before the first one": {after: 1},
+		"of another connector": {before: 1, after: 1, stranger: true, warnings: 1},
+		"without the Read ACL": {before: 1, noFetch: true, warnings: 1},
+	} {
+		runWatched(t, name, true, func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
+			t.Helper()
+			other := c.sink
+			if tt.stranger {
+				k, err := Open(t.Context(), c.target.Config)
+				check(t, err)
+				defer k.Close()
+				other = k
+			}
+			if tt.noFetch {
+				fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch}, Topic: "orders", Err: kerr.TopicAuthorizationFailed, Count: -1})
+			}
+			c.watch.withLock(func() { c.watch.cfg.Damaged = func(string, []string) {} })
+			core, logs := observer.New(zap.WarnLevel)
+			c.target.Logger = zap.New(core)
+			c.start(t)
+			c.write(t, tt.before)
+			writeOther := func() {
+				check(t, errors.Join(other.Append(t.Context(), batchOf(c.topic, "a", "0")), other.Commit(t.Context(), at(1)), other.Flush(t.Context())))
+			}
+			writeOther()
+			c.write(t, tt.after)
+			virtual.Sleep(time.Minute)
+			if tt.stranger {
+				writeOther()
+				virtual.Sleep(time.Minute)
+			}
+			c.expect(t, tt.want...)
+			if got := logs.FilterMessageSnippet("another producer").Len(); got != tt.warnings {
+				t.Errorf("got %d warnings, want %d", got, tt.warnings)
+			}
+		})
+	}
+}
+
+func TestOpen_DiscardsUnsent(t *testing.T) {
+	k, err := Open(t.Context(), Config{Brokers: fakeCluster(t).ListenAddrs()})
+	check(t, err)
+	defer k.Close()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	check(t, err)
+	defer l.Close()
+	client, err := k.cfg.DialBroker(t.Context(), "tcp", l.Addr().String())
+	check(t, err)
+	server, err := l.Accept()
+	check(t, errors.Join(err, client.Close()))
+	defer server.Close()
+	if _, err := io.ReadAll(server); !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("got %v after a close, want a reset", err)
+	}
+}
