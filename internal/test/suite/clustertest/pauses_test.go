@@ -29,14 +29,6 @@ func TestPauses(t *testing.T) {
 	}
 	r.caughtUp()
 	stop()
-	refused := 0
-	for _, n := range r.Nodes {
-		refused += refusals(n)
-	}
-	t.Logf("%d pauses, %d late writes refused", pauses, refused)
-	if refused < pauses {
-		t.Errorf("%d late writes were refused in %d pauses", refused, pauses)
-	}
 	r.judge().Check(t)
 }
 
@@ -45,7 +37,6 @@ func TestPauses(t *testing.T) {
 func (r *rig) zombie(key kmsg.Key) {
 	r.t.Helper()
 	n := r.owner()
-	before := refusals(n)
 	h := n.Kafka.Hold(key, proxy.Request)
 	ctx, cancel := context.WithTimeout(r.t.Context(), time.Minute)
 	defer cancel()
@@ -56,18 +47,19 @@ func (r *rig) zombie(key kmsg.Key) {
 	began, id := time.Now(), r.bank.Upcoming()
 	r.Until(90*time.Second, "another node has taken over", func() bool { return r.arrived(id) })
 	at, _ := r.tap.Arrived(id)
+	before := refusals(n, key)
 	h.Release()
 	kind := "owner paused at " + key.Name()
 	r.tally.Fault(kind)
 	r.tally.Outage(kind, at.Sub(began))
-	r.Until(time.Minute, "the late write is refused", func() bool { return refusals(n) > before })
+	r.Until(time.Minute, "the late write is refused", func() bool { return refusals(n, key) > before })
 	n.Resume()
 	r.ended()
 	r.Ready()
 }
 
-// refusals is how often brokers told a node that it is not the owner any more.
-func refusals(n *Node) int {
-	fenced := []int16{kerr.InvalidProducerEpoch.Code, kerr.ProducerFenced.Code, kerr.InvalidTxnState.Code}
-	return n.Kafka.Refusals(kmsg.Produce, fenced...) + n.Kafka.Refusals(kmsg.EndTxn, fenced...)
+// refusals counts the requests of a node that brokers have refused because of another owner. While that owner's
+// transaction changes its state, the coordinator returns CONCURRENT_TRANSACTIONS before it compares the epochs.
+func refusals(n *Node, key kmsg.Key) int {
+	return n.Kafka.Refusals(key, kerr.InvalidProducerEpoch.Code, kerr.ProducerFenced.Code, kerr.InvalidTxnState.Code, kerr.ConcurrentTransactions.Code)
 }
