@@ -19,7 +19,7 @@ const (
 	Cascade    Reason = "cascade"    // a foreign key changed rows without row events
 	Skipped    Reason = "skipped"    // changes in the binlog were not published
 	Source     Reason = "source"     // the database lost published transactions
-	Target     Reason = "target"     // Kafka lost committed records
+	Target     Reason = "target"     // Kafka lost or reordered committed records
 	Verify     Reason = "verify"     // a verification found a difference
 )
 

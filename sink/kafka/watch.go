@@ -21,7 +21,7 @@ const (
 	causeStuck     = "a transaction from before the connector's start lacks its marker, and may be committed"
 	causeShort     = "a partition has lost a part of the last commits before a crash"
 	causeKeysMoved = "partitions were added to the topic, so its keys have moved"
-	causeLate      = "a delayed request of an earlier session has written old changes after newer ones"
+	causeLate      = "a late request of an earlier session has written old changes after newer ones"
 )
 
 // watch implements [mark.Watch]. docs/internals/exactly-once.md describes its rules. Kafka.mu guards
@@ -37,7 +37,7 @@ type watch struct {
 	reports     int                         // counts the marked topics
 	resumed     bool
 	producerIDs []int64        // the connector's IDs before and after the takeover; constant after Resume
-	unfenced    map[int64]bool // the result of listUnfenced; constant after Resume
+	unfenced    map[int64]bool // the result of listUnfenced
 	// reporting is set while Damaged holds Kafka.mu, for which the node's offset mirror must not wait.
 	reporting atomic.Bool
 	// toComplete holds the hanging partitions for the committer's next empty transaction.
@@ -62,7 +62,7 @@ type watchedTopic struct {
 	writes  uint64 // counts the acknowledged batches
 	emptyAt int    // a new partition count at which the topic had no records, or 0
 
-	shared bool // this session has warned of another producer
+	warned bool // this session has reported a shared partition
 
 	missing     bool // at the last check
 	deniedSince time.Time
@@ -92,11 +92,14 @@ type evidence struct {
 	stable       int64 // the highest last stable offset that a check has found
 	written      bool  // this session has written records
 	firstOffset  int64 // that of the first of them
-	gap          int64 // the offset of other records after the first of them, or 0; awaits readGaps
-	baseline     int64 // the high watermark at baselineTime, before this session's records
+	baseline     int64 // the high watermark at baselineTime, before any of them
 	baselineTime time.Time
 	recorded     extent // the commit that raft had at the start
 	foreign      bool   // no transaction of this connector is open before the baseline
+
+	gap       int64 // the offset of other records after the session's first one, or 0; awaits readGaps
+	inspected int64 // the end offset of the last fetch of a gap
+	shared    bool  // a gap was unreadable or had an unknown producer, so further gaps are ignored
 
 	manifest manifestEntry // the last commit of the earlier sessions, or the zero value
 	search   commitSearch
@@ -187,6 +190,9 @@ func (w *watch) report(found damage) {
 			w.forget(t)
 		} else {
 			w.storeIdentity(t)
+		}
+		if cause == causeCluster { // its producer IDs are unrelated
+			clear(w.unfenced)
 		}
 	}
 }

@@ -44,11 +44,25 @@ func TestWatch_Broker(t *testing.T) {
 			}
 			t.Run("cut", func(t *testing.T) { checkCutLogs(t, cluster) })
 			t.Run("unrecorded", func(t *testing.T) { checkUnrecorded(t, cluster) })
+			t.Run("late", func(t *testing.T) { checkLateRequest(t, cluster) })
 			if config.TransactionVersion == 2 {
 				t.Run("restored", func(t *testing.T) { checkRestored(t, cluster) })
 			}
 		})
 	}
+}
+
+func checkLateRequest(t *testing.T, cluster *kafkatest.Cluster) {
+	t.Helper()
+	c := newWatched(t, cluster.Brokers(), "late", true)
+	c.takeOver(t)
+	c.write(t, 1)
+	earlier := c.sink
+	c.start(t)
+	c.write(t, 1)
+	check(t, errors.Join(earlier.Append(t.Context(), batchOf(c.topic, "a", "0")), earlier.Flush(t.Context())))
+	wait.Within(time.Minute, func() bool { return len(c.reported()) > 0 })
+	c.expect(t, causeLate)
 }
 
 func checkCutLogs(t *testing.T, cluster *kafkatest.Cluster) {

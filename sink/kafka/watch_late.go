@@ -12,10 +12,11 @@ import (
 // gapFetchBytes holds a batch of the brokers' default maximum size.
 const gapFetchBytes = 1<<20 + 4<<10
 
-// observeOffset records a gap if the partition has reached an offset after the session's last record.
+// observeOffset records a gap if the partition has reached an offset after the last known record.
 func (w *watch) observeOffset(p *watchedPartition, offset int64) {
-	if w.txn == nil && p.written && !p.topic.shared && !p.hasGap() && offset > p.acknowledgedEnd() {
-		p.gap = p.acknowledgedEnd()
+	known := max(p.acknowledgedEnd(), p.inspected)
+	if w.txn == nil && p.written && !p.shared && !p.hasGap() && offset > known {
+		p.gap = known
 	}
 }
 
@@ -30,26 +31,29 @@ func (w *watch) listUnfenced() map[int64]bool {
 	return ids
 }
 
-// readGaps marks a topic if an earlier session wrote the first batch in a gap. It only warns of an unknown
-// producer, because connectors may share a topic.
+// readGaps marks a topic if an earlier session wrote to a gap.
 func (w *watch) readGaps(ctx context.Context) {
 	probes := w.newProbes((*watchedPartition).hasGap)
 	w.k.client.probeRecords(ctx, probes, func(r *probe) (int64, int32) { return r.gap, gapFetchBytes })
 	w.applyProbes(probes, func(p *watchedPartition, r *probe) string {
-		err := codeError(r.fetched.ErrorCode)
-		h, _, ok := cutBatch(r.fetched.RecordBatches)
-		if shouldRefetch(err) || (err == nil && !ok) {
+		err, end := codeError(r.fetched.ErrorCode), endOffset(r.fetched.RecordBatches)
+		if shouldRefetch(err) || (err == nil && end == 0) {
 			return ""
 		}
-		p.gap = 0
-		hasProducer := ok && !h.isLegacy()
-		switch {
-		case hasProducer && h.producerID() == p.committed.Producer: // the acknowledgement of a duplicate may lack its offset
-		case hasProducer && w.unfenced[h.producerID()]:
-			return causeLate
-		case !p.topic.shared:
-			p.topic.shared = true
-			w.k.log.Warn("another producer has written to a topic; unless the topic is shared, that may be a delayed request of an earlier session, so run cdcd verify",
+		p.gap, p.inspected, p.shared = 0, end, err != nil
+		for h, rest, ok := cutBatch(r.fetched.RecordBatches); ok; h, rest, ok = cutBatch(rest) {
+			switch {
+			case h.isLegacy():
+				p.shared = true
+			case w.unfenced[h.producerID()]:
+				return causeLate
+			case h.producerID() != p.committed.Producer && h.attributes()&attrControl == 0:
+				p.shared = true
+			}
+		}
+		if p.shared && !p.topic.warned {
+			p.topic.warned = true
+			w.k.log.Warn("another producer has written to a topic, possibly an earlier session; run cdcd verify unless the topic is shared",
 				zap.String("topic", r.topic), zap.Error(err))
 		}
 		return ""

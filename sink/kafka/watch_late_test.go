@@ -65,6 +65,25 @@ func TestWatch_LateWrite(t *testing.T) {
 	}
 }
 
+func TestWatch_LateAbortMarker(t *testing.T) {
+	runWatched(t, "switched mode", false, func(t *testing.T, _ *kfake.Cluster, c *watchedConnector) {
+		t.Helper()
+		c.join(t)
+		c.crash()
+		core, logs := observer.New(zap.WarnLevel)
+		c.target.Logger, c.target.AtLeastOnce = zap.New(core), true
+		c.start(t)
+		c.write(t, 1)
+		virtual.Sleep(20 * time.Minute)
+		c.expect(t)
+		c.watch.withLock(func() {
+			if p := c.watch.topics["orders"].partitions[0]; p.inspected != p.committed.End+1 || logs.Len() > 0 {
+				t.Errorf("inspected up to offset %d and logged %v, want %d and nothing", p.inspected, logs.All(), p.committed.End+1)
+			}
+		})
+	})
+}
+
 func TestOpen_DiscardsUnsent(t *testing.T) {
 	k, err := Open(t.Context(), Config{Brokers: fakeCluster(t).ListenAddrs()})
 	check(t, err)

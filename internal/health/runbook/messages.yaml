@@ -1359,6 +1359,10 @@
       remedy: >-
         The field `cause` names the damage in Kafka. [Repair the marked topics](guides/marks.md#repair-a-marked-topic).
     - match:
+        - "another producer has written to a topic, possibly an earlier session"
+      remedy: >-
+        This is normal for a shared topic. Otherwise, a [late request](internals/exactly-once.md#at-least-once) may have overwritten newer records, so run [`cdcd verify --repair`](guides/verify.md).
+    - match:
         - "cannot check the last commits before a crash"
       remedy: >-
         Grant the [Read ACL](guides/production.md#kafka-acls) on the data topics. If a broker failed just before the crash, run [`cdcd verify`](guides/verify.md).

@@ -6,12 +6,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// lateWrite is a batch without a transaction that reaches its partition after a newer one of another producer.
+// lateWrite is the effect of a batch without a transaction that reaches its partition after a newer one of another producer.
 const lateWrite = "late-write"
 
 const transactionalAttribute = 1 << 4
 
-// watchLateWrites declares the damage of each late write, or loses its request. Timestamps are send times.
+// watchLateWrites declares the damage of each late request, or loses it. Timestamps are send times.
 func watchLateWrites(w *world) {
 	type partition struct {
 		topic string

@@ -26,7 +26,8 @@ const (
 	unknownDefinition = "unknown-definition"
 	// cascadedKey is a key that a cascade has moved, and that a repair deletes without adding the new one.
 	cascadedKey = "cascaded-key"
-	// unfencedWrite is a late write that gets no mark, because the session that it overwrites ends before its next check.
+	// unfencedWrite is a late request that gets no mark, because the session that it overwrites ends before its next
+	// check, or raft lacks its producer ID.
 	unfencedWrite = "unfenced-write"
 )
 
