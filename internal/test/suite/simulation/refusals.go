@@ -17,6 +17,7 @@ func refusals() map[string][]string {
 		"the cluster is unavailable":             {"lose-quorum", "kill-command"},
 		"connection refused":                     unreachable,
 		" from Kafka: ":                          append(listNames(brokerFaults()), "outage", "cut", "slow", "lose-marker"),
+		"connection lost":                        unreachable,
 		"connection was bad":                     unreachable,
 		"keeps no position in Kafka":             {"delivery=at-least-once"},
 		"does not resume streaming":              {"snapshot=always", "snapshot=initial_only", "snapshot=recovery"},

@@ -65,7 +65,7 @@ func auditRepaired(w *world, v status.Verification, settled time.Time) {
 	if f.refusal != "" {
 		return
 	}
-	// Only the operator may publish omitted rows, so their mark stays, even if the stream changes them later.
+	// Only the operator may publish omitted rows, so their mark stays, even if they get records later.
 	if !f.omitsRows || !hadOmittedRow(w, topic, table, v.Time.Add(-maxScanTime)) {
 		f.checkUnmarked(w, topic, v)
 	}

@@ -84,10 +84,10 @@ func hasUnpublishedRow(w *world, topic, table string) bool {
 	return false
 }
 
-// hadOmittedRow reports whether a row has no record, or had none at some time and was then updated or deleted.
+// hadOmittedRow reports whether a row has no record, or had none at some time and was then updated, deleted or read by a snapshot.
 func hadOmittedRow(w *world, topic, table string, at time.Time) bool {
 	for _, c := range rowChecks(w, topic, table) {
-		if len(c.records) > 0 && c.records[0].before.exists() && c.records[0].written.After(at) {
+		if len(c.records) > 0 && c.records[0].op != "c" && c.records[0].written.After(at) {
 			return true
 		}
 	}
