@@ -38,6 +38,7 @@ type watch struct {
 	resumed     bool
 	producerIDs []int64        // the connector's IDs before and after the takeover; constant after Resume
 	unfenced    map[int64]bool // the result of listUnfenced
+	ownIDs      map[int64]bool // the IDs with which this session has written without transactions
 	// reporting is set while Damaged holds Kafka.mu, for which the node's offset mirror must not wait.
 	reporting atomic.Bool
 	// toComplete holds the hanging partitions for the committer's next empty transaction.
@@ -98,6 +99,7 @@ type evidence struct {
 	foreign      bool   // no transaction of this connector is open before the baseline
 
 	gap       int64 // the offset of other records after the session's first one, or 0; awaits readGaps
+	gapEnd    int64 // the end offset of the last gap
 	inspected int64 // the end offset of the last fetch of a gap
 	shared    bool  // a gap was unreadable or had an unknown producer, so further gaps are ignored
 
@@ -117,7 +119,7 @@ func (k *Kafka) attachWatch(cfg mark.WatchConfig, txn *Transactional) *watch {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.client.probeTopicIDs.Store(txn == nil)
-	k.watch = &watch{k: k, txn: txn, cfg: cfg, topics: map[string]*watchedTopic{}, unstored: map[*watchedTopic]time.Time{}}
+	k.watch = &watch{k: k, txn: txn, cfg: cfg, topics: map[string]*watchedTopic{}, unstored: map[*watchedTopic]time.Time{}, ownIDs: map[int64]bool{}}
 	return k.watch
 }
 
@@ -288,6 +290,7 @@ func (w *watch) recordWrite(write partitionWrite, now time.Time) {
 		p.open = p.committed
 	}
 	if w.txn == nil {
+		w.ownIDs[b.owner.id] = true
 		w.setCommitted(p, written, now)
 		return
 	}

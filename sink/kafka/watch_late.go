@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 
 	"go.uber.org/zap"
@@ -15,8 +16,8 @@ const gapFetchBytes = 1<<20 + 4<<10
 // observeOffset records a gap if the partition has reached an offset after the last known record.
 func (w *watch) observeOffset(p *watchedPartition, offset int64) {
 	known := max(p.acknowledgedEnd(), p.inspected)
-	if w.txn == nil && p.written && !p.shared && !p.hasGap() && offset > known {
-		p.gap = known
+	if w.txn == nil && p.written && !p.shared && offset > known {
+		p.gap, p.gapEnd = cmp.Or(p.gap, known), max(p.gapEnd, offset)
 	}
 }
 
@@ -45,11 +46,15 @@ func (w *watch) readGaps(ctx context.Context) {
 			switch {
 			case h.isLegacy():
 				p.shared = true
+			case w.ownIDs[h.producerID()]:
 			case w.unfenced[h.producerID()]:
 				return causeLate
-			case h.producerID() != p.committed.Producer && h.attributes()&attrControl == 0:
+			case h.attributes()&attrControl == 0:
 				p.shared = true
 			}
+		}
+		if !p.shared && end < p.gapEnd {
+			p.gap, w.active = end, true
 		}
 		if p.shared && !p.topic.warned {
 			p.topic.warned = true

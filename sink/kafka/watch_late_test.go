@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"crypto/rand"
 	"errors"
 	"io"
 	"net"
@@ -15,6 +16,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"cdcd/internal/test/env/virtual"
+	"cdcd/sink/target"
 )
 
 func TestWatch_LateWrite(t *testing.T) {
@@ -63,6 +65,32 @@ func TestWatch_LateWrite(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestWatch_LateSecondGap places a renewed producer ID and several fetches between a harmless gap and a late write.
+func TestWatch_LateSecondGap(t *testing.T) {
+	runWatched(t, "distant", true, func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
+		t.Helper()
+		earlier := c.sink
+		c.watch.withLock(func() { c.watch.cfg.Damaged = func(string, []string) {} })
+		write := func(to target.Sink, value string) {
+			check(t, errors.Join(to.Append(t.Context(), batchOf(c.topic, "a", value)), to.Commit(t.Context(), at(1)), to.Flush(t.Context())))
+		}
+		c.takeOver(t)
+		c.write(t, 1)
+		c.watch.withLock(func() { p := c.watch.topics["orders"].partitions[0]; p.gap = p.firstOffset })
+		fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.UnknownProducerID, Count: 1})
+		large := make([]byte, gapFetchBytes/2)
+		_, _ = rand.Read(large)
+		for range 3 {
+			write(c.sink, string(large))
+		}
+		write(earlier, "0")
+		c.write(t, 1)
+		c.watch.Start(nil)
+		virtual.Sleep(3 * time.Minute)
+		c.expect(t, causeLate)
+	})
 }
 
 func TestWatch_LateAbortMarker(t *testing.T) {
