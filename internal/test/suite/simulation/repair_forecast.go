@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"slices"
 	"time"
 
 	"cdcd/internal/mark"
@@ -86,8 +87,14 @@ func hasUnpublishedRow(w *world, topic, table string) bool {
 
 // hadOmittedRow reports whether a row has no record, or had none at some time and was then updated, deleted or read by a snapshot.
 func hadOmittedRow(w *world, topic, table string, at time.Time) bool {
-	for _, c := range rowChecks(w, topic, table) {
-		if len(c.records) > 0 && c.records[0].op != "c" && c.records[0].written.After(at) {
+	repairs := w.repairs.listWrites()
+	for id, c := range rowChecks(w, topic, table) {
+		if len(c.records) == 0 || !c.records[0].written.After(at) {
+			continue
+		}
+		first := c.records[0]
+		repaired := slices.ContainsFunc(repairs, func(r repairWrite) bool { return r.topic == topic && r.id == id && r.record.offset == first.offset })
+		if first.before.exists() || first.op == "r" && !repaired {
 			return true
 		}
 	}
