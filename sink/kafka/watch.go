@@ -98,8 +98,7 @@ type evidence struct {
 	recorded     extent // the commit that raft had at the start
 	foreign      bool   // no transaction of this connector is open before the baseline
 
-	gap       int64 // the offset of other records after the session's first one, or 0; awaits readGaps
-	gapEnd    int64 // the end offset of the last gap
+	gaps      []gap // in ascending order; they await readGaps
 	inspected int64 // the end offset of the last fetch of a gap
 	shared    bool  // a gap was unreadable or had an unknown producer, so further gaps are ignored
 

@@ -1,8 +1,8 @@
 package kafka
 
 import (
-	"cmp"
 	"context"
+	"slices"
 
 	"go.uber.org/zap"
 )
@@ -10,18 +10,36 @@ import (
 // Without transactions, nothing fences an earlier session. If its last requests arrive after this session's
 // records, keys end with outdated changes. Such requests leave a gap in the offsets that this session has written.
 
-// gapFetchBytes holds a batch of the brokers' default maximum size.
-const gapFetchBytes = 1<<20 + 4<<10
+const (
+	gapFetchBytes = 1<<20 + 4<<10 // holds a batch of the brokers' default maximum size
+	maxGaps       = 64            // per partition; further gaps extend the last one
+)
+
+// gap is a range of offsets that the session has not written, after its first record.
+type gap struct{ start, end int64 }
 
 // observeOffset records a gap if the partition has reached an offset after the last known record.
 func (w *watch) observeOffset(p *watchedPartition, offset int64) {
 	known := max(p.acknowledgedEnd(), p.inspected)
-	if w.txn == nil && p.written && !p.shared && offset > known {
-		p.gap, p.gapEnd = cmp.Or(p.gap, known), max(p.gapEnd, offset)
+	if w.txn != nil || !p.written || p.shared || offset <= known {
+		return
+	}
+	if n := len(p.gaps); n > 0 && (known <= p.gaps[n-1].end || n == maxGaps) {
+		p.gaps[n-1].end = max(p.gaps[n-1].end, offset)
+	} else {
+		p.gaps = append(p.gaps, gap{known, offset})
 	}
 }
 
-func (p *watchedPartition) hasGap() bool { return p.gap > 0 }
+func (p *watchedPartition) hasGap() bool { return len(p.gaps) > 0 }
+
+// gapOffset returns the first offset that awaits readGaps, or 0.
+func (p *watchedPartition) gapOffset() int64 {
+	if !p.hasGap() {
+		return 0
+	}
+	return max(p.gaps[0].start, p.inspected)
+}
 
 // listUnfenced returns the IDs with which earlier sessions have written without transactions.
 func (w *watch) listUnfenced() map[int64]bool {
@@ -41,21 +59,19 @@ func (w *watch) readGaps(ctx context.Context) {
 		if shouldRefetch(err) || (err == nil && end == 0) {
 			return ""
 		}
-		p.gap, p.inspected, p.shared = 0, end, err != nil
+		p.inspected, p.shared = end, err != nil
 		for h, rest, ok := cutBatch(r.fetched.RecordBatches); ok; h, rest, ok = cutBatch(rest) {
 			switch {
 			case h.isLegacy():
 				p.shared = true
-			case w.ownIDs[h.producerID()]:
+			case w.ownIDs[h.producerID()], h.producerID() == w.k.owner.id:
 			case w.unfenced[h.producerID()]:
 				return causeLate
 			case h.attributes()&attrControl == 0:
 				p.shared = true
 			}
 		}
-		if !p.shared && end < p.gapEnd {
-			p.gap, w.active = end, true
-		}
+		p.gaps = slices.DeleteFunc(p.gaps, func(g gap) bool { return p.shared || g.end <= end })
 		if p.shared && !p.topic.warned {
 			p.topic.warned = true
 			w.k.log.Warn("another producer has written to a topic, possibly an earlier session; run cdcd verify unless the topic is shared",

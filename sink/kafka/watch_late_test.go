@@ -78,7 +78,7 @@ func TestWatch_LateSecondGap(t *testing.T) {
 		}
 		c.takeOver(t)
 		c.write(t, 1)
-		c.watch.withLock(func() { p := c.watch.topics["orders"].partitions[0]; p.gap = p.firstOffset })
+		c.watch.withLock(func() { p := c.watch.topics["orders"].partitions[0]; p.gaps = []gap{{p.firstOffset, p.committed.End}} })
 		fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.UnknownProducerID, Count: 1})
 		large := make([]byte, gapFetchBytes/2)
 		_, _ = rand.Read(large)
@@ -88,7 +88,7 @@ func TestWatch_LateSecondGap(t *testing.T) {
 		write(earlier, "0")
 		c.write(t, 1)
 		c.watch.Start(nil)
-		virtual.Sleep(3 * time.Minute)
+		virtual.Sleep(time.Minute)
 		c.expect(t, causeLate)
 	})
 }

@@ -37,7 +37,7 @@ func (p *watchedPartition) newProbe() *probe {
 	return &probe{
 		topicPartition: topicPartition{p.topic.name, p.index}, partition: p, leader: p.leader,
 		generation: p.topic.identity.Generation, committed: p.committed, unread: p.unread, search: p.search,
-		refetchBytes: p.refetchBytes, gap: p.gap,
+		refetchBytes: p.refetchBytes, gap: p.gapOffset(),
 	}
 }
 
