@@ -17,7 +17,7 @@ func refusals() map[string][]string {
 		"the cluster is unavailable":             {"lose-quorum", "kill-command"},
 		"connection refused":                     unreachable,
 		" from Kafka: ":                          append(listNames(brokerFaults()), "outage", "cut", "slow", "lose-marker"),
-		"connection reset by peer":               unreachable,
+		"connection lost: read ":                 unreachable,
 		"connection lost: closed by the server":  unreachable,
 		"connection was bad":                     unreachable,
 		"keeps no position in Kafka":             {"delivery=at-least-once"},
