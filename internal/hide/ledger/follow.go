@@ -28,7 +28,7 @@ func (m move) newName(column string) (string, bool) {
 
 // result returns the columns that the move passes on.
 func (m move) result() *schema.Table {
-	t := &schema.Table{ID: m.to}
+	t := &schema.Table{ID: m.to, Version: m.before.Version}
 	for i, c := range m.before.Columns {
 		if name, kept := m.newName(c.Name); kept {
 			if slices.Contains(m.before.Key, i) {
@@ -320,9 +320,14 @@ func (l *Ledger) rememberChanges(changes []schema.Change, moves []move) {
 		l.remember(ch.Stored()...)
 	}
 	for _, m := range moves {
-		if l.cfg.Tracker.Table(m.to) == nil && l.cfg.Tracker.Tracks(m.to) {
-			l.remember(m.result()) // what the text reveals about a lost definition
+		if l.cfg.Tracker.Table(m.to) != nil || !l.cfg.Tracker.Tracks(m.to) {
+			continue
 		}
+		t := m.result() // what the text reveals about a lost definition
+		if last := cmp.Or(l.known[m.to], l.removed[m.to]); isPartial(t) && last != nil && !isPartial(last) {
+			t = last // the unknown table may have the data that this name had
+		}
+		l.remember(t)
 	}
 }
 

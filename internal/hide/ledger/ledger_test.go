@@ -187,6 +187,9 @@ func (s *stream) run(step string) error {
 		return s.start(s.loadAt(s.read))
 	case "skip":
 		return s.reset(len(s.binlog))
+	case "reload": // in the same session, as a reset does after a purge
+		all := slices.Concat(s.history, s.loadAt(len(s.binlog)))
+		return errors.Join(s.ledger.cfg.Tracker.Restore(all, newestVersion(all)), s.ledger.Start(true))
 	case "rewind":
 		return s.reset(0)
 	case "finalize":
@@ -341,6 +344,7 @@ func TestLedger(t *testing.T) {
 		{"lost, half swapped", exclude, []string{lose, "RENAME TABLE c TO _c_old", "unread RENAME TABLE _c_old TO c", "unread " + rename, "load !! s.c.x"}, 0, ""},
 		{"lost and moved", exclude, []string{lose, "RENAME TABLE c TO d", "unread RENAME TABLE d TO e", "load !! s.e.ssn"}, 0, ""},
 		{"lost between renames", exclude, []string{rename, lose, "ALTER TABLE c CHANGE x y TEXT", "unread ALTER TABLE c CHANGE y z TEXT", "load !! s.c.z"}, 0, ""},
+		{"replaced by altered unknown", exclude, []string{"ALTER TABLE d CHANGE ssn x TEXT", "RENAME TABLE d TO c", "unread CREATE TABLE c (id INT, name TEXT, x TEXT)", "reload !! s.c.x may hold"}, 0, ""},
 		{"replaced by unknown", exclude, []string{"DROP TABLE c", "RENAME TABLE untracked.d TO c", "supply CREATE TABLE c (id INT, name TEXT, x TEXT)", "rows c !! s.c.x"}, 0, ""},
 		{"half reloaded", exclude, []string{"DROP TABLE c", "unread " + customers, "unread " + rename, "load !! s.c.x"}, 0, ""},
 		{"name reused unread", exclude, []string{"DROP TABLE c", "unread CREATE TABLE c (pk INT PRIMARY KEY, x CHAR(11))", "load !! s.c.ssn"}, 0, ""},
