@@ -69,11 +69,17 @@ func restorePrimary(w *world, _ arguments) {
 	if w.damage.restore != nil && (!w.scenario.mentions("snapshot=initial_only") || !avoids(w, missingFingerprint)) {
 		w.app.commitAll(true)
 		w.damage.restore()
-		needsRaft := w.trace.occurred("option", "delivery=at-least-once") || w.trace.occurred("snapshot", "resumed") ||
-			w.trace.occurred("effect", resetBeforeFinalize)
-		if w.trace.beganBelowLevel4() && needsRaft {
-			w.ledger.hideUndo()
-		}
+		declareReusedGTIDs(w)
+	}
+}
+
+// declareReusedGTIDs is called when a primary may assign undone GTIDs again. Only a fingerprint reveals that, and
+// raft stores none below level 4.
+func declareReusedGTIDs(w *world) {
+	needsRaft := w.trace.occurred("option", "delivery=at-least-once") || w.trace.occurred("snapshot", "resumed") ||
+		w.trace.occurred("effect", resetBeforeFinalize)
+	if w.trace.beganBelowLevel4() && needsRaft {
+		w.ledger.hideUndo()
 	}
 }
 
@@ -142,6 +148,7 @@ func switchOver(w *world, _ arguments) {
 	w.db.replica().follow(w.db.source())
 	w.app.reconnect()
 	w.damage = databaseDamage{}
+	declareReusedGTIDs(w) // the new primary may have lost its own transactions in a failover
 }
 
 // failOver promotes the replica, even if it lags.

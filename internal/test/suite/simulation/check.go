@@ -85,7 +85,7 @@ func (c rowCheck) compareLast() []finding {
 	if !have.exists() {
 		c.history = withoutNotes(c.history) // new values do not explain a missing row
 	}
-	for c.history[i].row != have && c.isDropped(c.history[c.restoredState(i)]) {
+	for c.history[i].row != have && c.isDropped(c.history[c.restoredState(i)]) && c.firstState(have, 0) < c.restoredState(i) {
 		i = c.restoredState(i) - 1
 	}
 	want, current := c.history[i], lastOf(c.history)

@@ -69,8 +69,9 @@ func auditRepaired(w *world, v status.Verification, settled time.Time) {
 	if !f.omitsRows || !hadOmittedRow(w, topic, table, v.Time.Add(-maxScanTime)) {
 		f.checkUnmarked(w, topic, v)
 	}
-	// A write outside the binlog may have followed the scan of a run that ended later.
-	if !v.Time.Before(settled) && (s.isOn("schedule") || !w.ledger.wasTouched(table, []string{"hidden-write"})) {
+	// A change without row events may have followed the scan of a run that ended later. Only a mark starts another.
+	lacksMark := w.ledger.wasTouched(table, []string{"hidden-write"}) || w.trace.occurred("action", "dismiss") && w.ledger.listUnlogged() != nil
+	if !v.Time.Before(settled) && (s.isOn("schedule") || !lacksMark) {
 		f.checkRows(w, topic, table, v)
 	}
 }
