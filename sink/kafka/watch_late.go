@@ -64,7 +64,7 @@ func (w *watch) readGaps(ctx context.Context) {
 			switch {
 			case h.isLegacy():
 				p.shared = true
-			case w.ownIDs[h.producerID()], h.producerID() == w.k.owner.id:
+			case w.ownIDs[h.producerID()], h.producerID() == w.k.owner.id && w.k.owner != noProducer:
 			case w.unfenced[h.producerID()]:
 				return causeLate
 			case h.attributes()&attrControl == 0:
