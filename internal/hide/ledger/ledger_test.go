@@ -345,6 +345,8 @@ func TestLedger(t *testing.T) {
 		{"lost and moved", exclude, []string{lose, "RENAME TABLE c TO d", "unread RENAME TABLE d TO e", "load !! s.e.ssn"}, 0, ""},
 		{"lost between renames", exclude, []string{rename, lose, "ALTER TABLE c CHANGE x y TEXT", "unread ALTER TABLE c CHANGE y z TEXT", "load !! s.c.z"}, 0, ""},
 		{"replaced by altered unknown", exclude, []string{"ALTER TABLE d CHANGE ssn x TEXT", "RENAME TABLE d TO c", "unread CREATE TABLE c (id INT, name TEXT, x TEXT)", "reload !! s.c.x may hold"}, 0, ""},
+		{"replaced by stale", exclude, []string{"CREATE TABLE d (id INT, v INT)", "ALTER TABLE d CHANGE ssn x TEXT", "RENAME TABLE d TO c", "unread CREATE TABLE c (id INT, name TEXT, x TEXT)", "reload !! s.c.x may hold"}, 0, ""},
+		{"lost to dropped name", exclude, []string{"CREATE TABLE e (id INT, a INT)", "DROP TABLE e", "RENAME TABLE c TO untracked.c", "RENAME TABLE untracked.c TO e", "unread CREATE TABLE e (id INT, name TEXT, y TEXT)", "reload !! s.e.ssn"}, 0, ""},
 		{"replaced by unknown", exclude, []string{"DROP TABLE c", "RENAME TABLE untracked.d TO c", "supply CREATE TABLE c (id INT, name TEXT, x TEXT)", "rows c !! s.c.x"}, 0, ""},
 		{"half reloaded", exclude, []string{"DROP TABLE c", "unread " + customers, "unread " + rename, "load !! s.c.x"}, 0, ""},
 		{"name reused unread", exclude, []string{"DROP TABLE c", "unread CREATE TABLE c (pk INT PRIMARY KEY, x CHAR(11))", "load !! s.c.ssn"}, 0, ""},

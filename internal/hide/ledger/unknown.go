@@ -34,9 +34,6 @@ func withColumns(t *schema.Table, id schema.ID, columns []string) *schema.Table 
 	return t
 }
 
-// isPartial reports whether t has only the columns that statements have named.
-func isPartial(t *schema.Table) bool { return t.Version == 0 }
-
 // listLost returns the tables whose definitions are unknown at the end of a history.
 func listLost(history []*schema.Table) []schema.ID {
 	lost := map[schema.ID]bool{}
