@@ -70,15 +70,19 @@ func (s Offsets) listMarks(plan ResetPlan) (marks []mark.Mark) {
 	return marks
 }
 
-// restoreCheckTimeout limits how long an unavailable server delays a reset to "now". It exceeds the
-// wait for lost GTIDs in [source.CheckNeed], but not that for a stalled commit.
+// restoreCheckTimeout limits how long an unavailable server delays a reset to "now" or "last". It exceeds
+// the wait for lost GTIDs in [source.CheckNeed], but not that for a stalled commit.
 const restoreCheckTimeout = 5 * time.Second
 
-// startOver plans a reset to "now". If the server responds, the plan records whether it was restored.
-func (s Offsets) startOver(ctx context.Context, cfg config.Config) (plan ResetPlan, err error) {
+// planWithoutServer plans a reset to "now" or "last". Only the position that it discards may reveal a restore, so
+// the plan records whether the server lacks that position, if the server responds.
+func (s Offsets) planWithoutServer(ctx context.Context, cfg config.Config, to Target) (plan ResetPlan, err error) {
 	last := s.lastState()
-	if plan.State, err = s.Reset(ToNow, event.Position{}); last.Schema == 0 {
+	if plan.State, err = s.Reset(to, event.Position{}); err != nil || last.Schema == 0 {
 		return plan, err
+	}
+	if kept, _ := position.Covers(plan.State.Position, last.Position); to == ToLast && kept {
+		return plan, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, restoreCheckTimeout)
 	defer cancel()
@@ -87,7 +91,7 @@ func (s Offsets) startOver(ctx context.Context, cfg config.Config) (plan ResetPl
 		read, queryErr := probe.validPositions(ctx, false, last.Position)
 		plan.lacksPosition = queryErr == nil && probe.lacksHistory(last.Position, read)
 	}
-	return plan, err
+	return plan, nil
 }
 
 const lostTransactions = "the server lacks transactions that were published, as after a restore or a failover"

@@ -234,11 +234,11 @@ func (s Offsets) stateToRewind(cfg config.Config, level offsets.Level, floor sch
 	return last, nil
 }
 
-// Move plans a reset to [ToNow], a GTID set or file:offset. Unless [Offsets.Prove] adds the table
-// definitions, the connector loads the server's current ones when it starts there.
+// Move plans a reset to [ToLast], [ToNow], a GTID set or file:offset. Except for ToLast, the connector loads
+// the server's current table definitions when it starts there, unless [Offsets.Prove] adds them.
 func (s Offsets) Move(ctx context.Context, cfg config.Config, level offsets.Level, to Target) (ResetPlan, error) {
-	if to == ToNow {
-		return s.startOver(ctx, cfg)
+	if to == ToNow || to == ToLast {
+		return s.planWithoutServer(ctx, cfg, to)
 	}
 	position, err := binlog.ParsePosition(cfg.Flavor, string(to))
 	if err != nil {

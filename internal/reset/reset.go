@@ -50,11 +50,9 @@ func (p Planner) planTime(ctx context.Context, to connector.Target) (connector.R
 
 // PlanPosition is like Plan, but accepts no time and omits the table definitions.
 func (p Planner) PlanPosition(ctx context.Context, to connector.Target) (connector.ResetPlan, error) {
-	switch to {
-	case connector.ToLast, connector.ToKafka:
+	if to == connector.ToKafka {
 		state, err := p.Offsets.Reset(to, event.Position{})
 		return connector.ResetPlan{State: state}, err
-	case connector.ToNow:
 	}
 	return p.Offsets.Move(ctx, p.Config, p.Level, to)
 }
