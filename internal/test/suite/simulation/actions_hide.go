@@ -83,7 +83,7 @@ func mayExpose(t *trace, message string) bool {
 	case strings.Contains(message, "before the cluster is finalized"):
 		return t.beganBelowLevel4() || t.occurred("option", "level=4")
 	case strings.Contains(message, "a change that cdcd could not follow"):
-		return t.occurred("effect", startedOver, "undo", "tracking-edited", doubtfulRename+" of "+secretTable) ||
+		return t.occurred("effect", startedOver, "reloaded", "undo", "tracking-edited", doubtfulRename+" of "+secretTable) ||
 			t.occurred("action", "hidden-alter", "seek", "rewind") || t.occurred("option", "snapshot=always", "snapshot=recovery")
 	}
 	return cannotFollow && (reappeared || t.occurred("action", "rename", "replace"))

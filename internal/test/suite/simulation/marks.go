@@ -151,8 +151,16 @@ func dismissMarks(w *world, _ arguments) {
 		e := admissionOf(w.cluster.settings, key)
 		e.evidence = byNothing
 		w.ledger.admit(e)
+		for _, d := range w.ledger.listUnlogged() {
+			if key.Output.Table.String() == d.table || key.Output.IsAll() {
+				w.ledger.touch(dismissedChange, d.table)
+			}
+		}
 	}
 }
+
+// dismissedChange is a change without row events whose mark was dismissed.
+const dismissedChange = "dismissed-change"
 
 // expectMarks compares the marks in raft, as in "shop.items removed, shop.orders values" or "none".
 func expectMarks(w *world, args arguments) {

@@ -70,7 +70,7 @@ func auditRepaired(w *world, v status.Verification, settled time.Time) {
 		f.checkUnmarked(w, topic, v)
 	}
 	// A change without row events may have followed the scan of a run that ended later. Only a mark starts another.
-	lacksMark := w.ledger.wasTouched(table, []string{"hidden-write"}) || w.trace.occurred("action", "dismiss") && w.ledger.listUnlogged() != nil
+	lacksMark := w.ledger.wasTouched(table, []string{"hidden-write", dismissedChange})
 	if !v.Time.Before(settled) && (s.isOn("schedule") || !lacksMark) {
 		f.checkRows(w, topic, table, v)
 	}
