@@ -92,7 +92,7 @@ func (l *ledger) declareRewind(target stamp) {
 	switch {
 	case target != 0:
 		from = min(from, l.journal.firstInSecond(target))
-	case l.trace.hasCause([]string{"switch-kafka", "lag", "undo"}): // the state topic or the server is behind raft
+	case l.trace.hasCause([]string{"switch-kafka", "lag", "undo", "restore-data-dir"}): // the state topic, the server or raft is behind
 		from = 0
 	}
 	l.declare(damage{source: "rewind", defects: repeat, evidence: byNothing, from: from, through: untilNextStart})
