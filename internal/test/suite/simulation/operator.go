@@ -209,6 +209,9 @@ func (o *operator) editState(command string, makePlan func(reset.Planner) (edit,
 	if planner.Offsets.Raft.Tables == 0 && planner.Offsets.Kafka.Last == nil { // an earlier choice of the first position
 		before.Position = event.Position{}
 	}
+	if e.skipped != 0 && planner.Offsets.Unread != nil {
+		o.noteReloaded()
+	}
 	o.declareMove(before.Position, e.skipped)
 	return true
 }
@@ -263,8 +266,7 @@ func (o *operator) declareMove(from event.Position, skipped stamp) {
 	o.ledger.declareRisks("reset", endsSnapshots|strandsPosition, "")
 	resumes := o.cluster.settings["snapshot"] != "initial_only"
 	if skipped != 0 && (!resumes || from.IsZero() || skipped <= o.ledger.progress.lastBeforeStream() || o.ledger.trace.hasCause(historyGaps())) {
-		o.ledger.trace.count("effect", "reloaded")
-		o.ledger.touch("reloaded", "") // the connector takes the server's definitions, so the tables of later DDL are unknown
+		o.noteReloaded()
 	}
 	switch {
 	case skipped == 0:
@@ -282,6 +284,12 @@ func (o *operator) declareMove(from event.Position, skipped stamp) {
 		}
 		o.ledger.declareSkippedUndo(evidence)
 	}
+}
+
+// noteReloaded records that the connector takes the server's definitions, so the tables of later DDL are unknown.
+func (o *operator) noteReloaded() {
+	o.ledger.trace.count("effect", "reloaded")
+	o.ledger.touch("reloaded", "")
 }
 
 // setSchema runs cdcd schema set.
