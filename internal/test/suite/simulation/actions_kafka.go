@@ -33,8 +33,12 @@ func loseMarker(w *world, args arguments) {
 	topic := w.cluster.settings.changeTopic(args[0])
 	writeWithoutMarker(w, args[0], topic, func() {
 		w.trace.count("effect", "lost-marker")
-		w.ledger.declare(damage{source: "lose-marker", defects: lacksChanges, topic: topic, from: w.ledger.progress.firstUnread()})
-		w.ledger.declare(damage{source: "lose-marker", defects: unfinished, topic: topic})
+		var through stamp
+		if w.scenario.mentions("delivery=at-least-once") { // no commit may end the transaction, which blocks the later records
+			through = forever
+		}
+		w.ledger.declare(damage{source: "lose-marker", defects: lacksChanges, topic: topic, from: w.ledger.progress.firstUnread(), through: through})
+		w.ledger.declare(damage{source: "lose-marker", defects: unfinished, topic: topic, through: through})
 	})
 }
 

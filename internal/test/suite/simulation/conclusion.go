@@ -14,7 +14,7 @@ import (
 // conclude ends every run that has passed its audit: the repairs must remove the damage, and the connector
 // must then publish new changes exactly.
 func conclude(w *world) {
-	for _, prepare := range []func(*world) (acted bool){avoidFilteredDeletes, avoidUnknownDefinitions, deleteRekeyedTopics, avoidRenamedRows} {
+	for _, prepare := range []func(*world) (acted bool){deleteBlockedTopics, avoidFilteredDeletes, avoidUnknownDefinitions, deleteRekeyedTopics, avoidRenamedRows} {
 		if prepare(w) && !settle(w) {
 			return
 		}
@@ -32,11 +32,26 @@ func deleteRekeyedTopics(w *world) (acted bool) {
 	for topic, table := range w.cluster.settings.outputs() {
 		isKeyless := func(r *kgo.Record) bool { return r.Key == nil }
 		if w.ledger.wasTouched(table, []string{"alter-key"}) && forecastRepair(w, topic, table).refusal == "" && slices.ContainsFunc(w.broker.read(w.ctx, topic), isKeyless) {
-			w.play([]step{{action: "pause"}, {time.Second, "lose-topic", arguments{table}}, {action: "resume"}, {wait: time.Minute, action: "wait"}})
+			beginRebuild(w, table)
 			acted = true
 		}
 	}
 	return acted
+}
+
+// deleteBlockedTopics follows the runbook for a hanging transaction that a connector without transactions cannot end.
+func deleteBlockedTopics(w *world) (acted bool) {
+	for topic, table := range w.cluster.settings.outputs() {
+		if w.trace.occurred("effect", "lost-marker") && w.trace.occurred("option", "delivery=at-least-once") && w.broker.findOpenOffset(topic, 0) >= 0 {
+			beginRebuild(w, table)
+			acted = true
+		}
+	}
+	return acted
+}
+
+func beginRebuild(w *world, table string) {
+	w.play([]step{{action: "pause"}, {time.Second, "lose-topic", arguments{table}}, {action: "resume"}, {wait: time.Minute, action: "wait"}})
 }
 
 // writeStrictly changes each captured table. Each change must get one record, without a mark or a stop.

@@ -259,6 +259,9 @@ func (o *operator) resetAfter(to connector.Target, skipped stamp) bool {
 	})
 }
 
+// startAtPosition is the effect of a reset that precedes the connector's first position.
+const startAtPosition = "start at a position"
+
 // declareMove declares the effects of a move from a position to after an operation. That is 0 if the
 // operator did not choose the new position.
 func (o *operator) declareMove(from event.Position, skipped stamp) {
@@ -274,7 +277,8 @@ func (o *operator) declareMove(from event.Position, skipped stamp) {
 			o.ledger.hideUndo()
 		}
 	case from.IsZero():
-		o.ledger.declare(damage{source: "start at a position", evidence: byNothing, defects: anyDefect, through: skipped})
+		o.ledger.trace.count("effect", startAtPosition)
+		o.ledger.declare(damage{source: startAtPosition, evidence: byNothing, defects: anyDefect, through: skipped})
 	default:
 		unread := o.ledger.journal.find(func(op operation) bool { return !o.db.hasPassed(from, op.position) })
 		o.ledger.declareSkip(max(unread.stamp, setupStamp+1), skipped)

@@ -23,7 +23,8 @@ func refusals() map[string][]string {
 		"keeps no position in Kafka":             {"delivery=at-least-once"},
 		"does not resume streaming":              {"snapshot=always", "snapshot=initial_only", "snapshot=recovery"},
 		"raft has no position":                   noState,
-		"contains no position":                   noState,
+		"contains no position":                   append(noState, startAtPosition),
+		"the directory does not exist":           {"snapshot=initial_only"}, // no archiver has created it
 		"the initial snapshot is incomplete":     noState,
 		"is complete only from":                  append(purged, earlyTarget),
 		"there is no binlog file":                purged,
