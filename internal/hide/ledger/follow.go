@@ -28,7 +28,7 @@ func (m move) newName(column string) (string, bool) {
 
 // result returns the columns that the move passes on.
 func (m move) result() *schema.Table {
-	t := &schema.Table{ID: m.to}
+	t := &schema.Table{ID: m.to, Version: m.before.Version}
 	for i, c := range m.before.Columns {
 		if name, kept := m.newName(c.Name); kept {
 			if slices.Contains(m.before.Key, i) {
@@ -324,8 +324,8 @@ func (l *Ledger) rememberChanges(changes []schema.Change, moves []move) {
 			continue
 		}
 		t := m.result() // what the text reveals about a lost definition
-		if last := cmp.Or(l.known[m.to], l.removed[m.to]); m.before.ID != m.to && last != nil && l.findSuspects(last, t) != nil {
-			l.remember(last) // the unknown table may have the hidden data that this name had
+		if last := cmp.Or(l.known[m.to], l.removed[m.to]); last != nil && l.losesEvidence(last, m) {
+			l.remember(last)
 			t = l.reconstruct(m.to)
 		}
 		l.remember(t)

@@ -34,6 +34,23 @@ func withColumns(t *schema.Table, id schema.ID, columns []string) *schema.Table 
 	return t
 }
 
+// isPartial reports whether t has only the columns that statements have named.
+func isPartial(t *schema.Table) bool { return t.Version == 0 }
+
+// losesEvidence reports whether the result of a move must not replace the last definition of its name. The unknown
+// table may have that definition's hidden data, and only a comparison with it can show where.
+func (l *Ledger) losesEvidence(last *schema.Table, m move) bool {
+	t := m.result()
+	if isPartial(t) || m.before.ID == m.to {
+		return isPartial(t) && !isPartial(last)
+	}
+	return slices.ContainsFunc(l.findSuspects(last, t), func(s suspect) bool {
+		return !slices.ContainsFunc(l.links.records[m.to].Links, func(link hide.Link) bool {
+			return link.Origin == s.source.name() && l.links.isLive(link) && hide.Has(t, link.Column)
+		})
+	})
+}
+
 // listLost returns the tables whose definitions are unknown at the end of a history.
 func listLost(history []*schema.Table) []schema.ID {
 	lost := map[schema.ID]bool{}
