@@ -74,9 +74,9 @@ func (s Offsets) listMarks(plan ResetPlan) (marks []mark.Mark) {
 // the wait for lost GTIDs in [source.CheckNeed], but not that for a stalled commit.
 const restoreCheckTimeout = 5 * time.Second
 
-// planWithoutServer plans a reset to "now" or "last". Only the position that it discards may reveal a restore, so
+// planWithRestoreCheck plans a reset to "now" or "last". Only the position that it discards may reveal a restore, so
 // the plan records whether the server lacks that position, if the server responds.
-func (s Offsets) planWithoutServer(ctx context.Context, cfg config.Config, to Target) (plan ResetPlan, err error) {
+func (s Offsets) planWithRestoreCheck(ctx context.Context, cfg config.Config, to Target) (plan ResetPlan, err error) {
 	last := s.lastState()
 	if plan.State, err = s.Reset(to, event.Position{}); err != nil || last.Schema == 0 {
 		return plan, err

@@ -238,7 +238,7 @@ func (s Offsets) stateToRewind(cfg config.Config, level offsets.Level, floor sch
 // the server's current table definitions when it starts there, unless [Offsets.Prove] adds them.
 func (s Offsets) Move(ctx context.Context, cfg config.Config, level offsets.Level, to Target) (ResetPlan, error) {
 	if to == ToNow || to == ToLast {
-		return s.planWithoutServer(ctx, cfg, to)
+		return s.planWithRestoreCheck(ctx, cfg, to)
 	}
 	position, err := binlog.ParsePosition(cfg.Flavor, string(to))
 	if err != nil {
