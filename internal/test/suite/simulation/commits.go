@@ -78,7 +78,11 @@ func (m *commitMonitor) isMarked(topic string, d damage) bool {
 
 // keepsOldRow reports whether the last record of some key has a state that the operation has ended.
 func (m *commitMonitor) keepsOldRow(topic string, d damage) bool {
-	records := decodeRecords(m.observer.repairs.broker.Load().tryRead(m.ctx, topic))
+	b := m.observer.repairs.broker.Load()
+	if m.settings["drops"] == "nothing" && m.observer.trace.occurred("effect", "lost-marker") && b.findOpenOffset(topic, 0) >= 0 {
+		return false // a committed truncate record may be unreadable
+	}
+	records := decodeRecords(b.tryRead(m.ctx, topic))
 	for id, history := range m.observer.ledger.journal.histories(d.table) {
 		i := slices.IndexFunc(history, func(c change) bool { return c.stamp == d.operation && !c.undone })
 		if i < 0 || (!history[i].row.exists() && m.settings.keepsKeys(d.table)) {
