@@ -137,6 +137,7 @@ func (s *session) streamConfig(info source.ServerInfo, verified *atomic.Bool, co
 	}
 	cfg.Fallback.Switched = func(chain *archive.Origin, at event.Position) {
 		verified.Store(false)
+		conn.Switch()
 		s.status.update(func(st *Status) { st.FromArchive = chain != nil })
 		s.added.Switch(s.log, s.cfg.Filter, s.at.tracker, chain, at)
 	}

@@ -20,6 +20,9 @@ func (c *Connection) SetHealth(err error) {
 	}
 }
 
+// Switch records that the stream has entered or left the archive. In between, no lost connection reveals a restore.
+func (c *Connection) Switch() { c.lost.Store(true) }
+
 // cursor tracks how far a stream has read the binlog.
 //
 // Its offset may decrease if the stream has resumed by GTIDs alone, because the server may have been
