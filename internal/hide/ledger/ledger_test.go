@@ -350,6 +350,7 @@ func TestLedger(t *testing.T) {
 		{"altered after drop", exclude, []string{"DROP TABLE c", "ALTER TABLE c CHANGE a b TEXT", "unread CREATE TABLE c (id INT, name TEXT, x TEXT, b TEXT)", "reload !! s.c.ssn"}, 0, ""},
 		{"displaced in unknown", exclude, []string{"ALTER TABLE d CHANGE a ssn TEXT", "RENAME TABLE d TO c", "unread CREATE TABLE c (id INT, name TEXT, x TEXT, ssn TEXT)", "reload !! s.c.x may hold"}, 0, ""},
 		{"lost, renamed twice", exclude, []string{lose, like, "ALTER TABLE _c_new CHANGE ssn x TEXT", cutOver, "ALTER TABLE c CHANGE x y TEXT", "reload => c(name)"}, 1, ""},
+		{"lost to unlisted table", `column.include.list=s\.c\.(id|name)`, []string{"unread RENAME TABLE c TO d", "load", "ALTER TABLE d RENAME COLUMN ssn TO name, RENAME COLUMN name TO ssn", "RENAME TABLE d TO c => c()"}, 1, ""},
 		{"replaced by unknown", exclude, []string{"DROP TABLE c", "RENAME TABLE untracked.d TO c", "supply CREATE TABLE c (id INT, name TEXT, x TEXT)", "rows c !! s.c.x"}, 0, ""},
 		{"half reloaded", exclude, []string{"DROP TABLE c", "unread " + customers, "unread " + rename, "load !! s.c.x"}, 0, ""},
 		{"name reused unread", exclude, []string{"DROP TABLE c", "unread CREATE TABLE c (pk INT PRIMARY KEY, x CHAR(11))", "load !! s.c.ssn"}, 0, ""},

@@ -241,6 +241,9 @@ func (l *Ledger) resolve(id schema.ID, suspects []suspect) error {
 			return l.explain(s)
 		}
 		taken[claim(s.candidates[i])] = true
+		if t := s.candidates[i].table; l.policy.Include != nil && !l.policy.includesSome(t, t.ID) { // its names protect nothing later
+			l.assume([]suspect{s})
+		}
 	}
 	return nil
 }
@@ -276,7 +279,7 @@ func (l *Ledger) explain(s suspect) error {
 		s.source.name(), strings.Join(lost, " and "), origin.Origin)
 }
 
-// assume links each candidate in an uncaptured table to its suspect, in case the table is published later.
+// assume links each candidate in an uncaptured or omitted table to its suspect, in case it is published later.
 func (l *Ledger) assume(suspects []suspect) {
 	for _, s := range suspects {
 		for _, x := range s.candidates {
