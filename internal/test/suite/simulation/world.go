@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/dlclark/regexp2/v2"
+
 	"cdcd/internal/test/env/virtual"
 	"cdcd/offsets"
 )
@@ -136,4 +138,7 @@ func (w *world) close() {
 	w.app.close()
 	w.broker.close()
 	w.db.close()
+	if w.cluster.settings[exemptions] != "" { // lookaheads start a clock for all bubbles, which may outlive this one
+		regexp2.StopTimeoutClock()
+	}
 }
