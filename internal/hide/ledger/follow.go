@@ -326,7 +326,7 @@ func (l *Ledger) rememberChanges(changes []schema.Change, moves []move) {
 		t := m.result() // what the text reveals about a lost definition
 		if last := cmp.Or(l.known[m.to], l.removed[m.to]); last != nil && l.losesEvidence(last, m) {
 			l.remember(last)
-			t = l.reconstruct(m.to)
+			t = withColumns(l.reconstruct(m.to), m.to, l.listNamed(t))
 		}
 		l.remember(t)
 	}

@@ -193,7 +193,7 @@ func (l *Ledger) endUnprotected() {
 	for id := range l.links.records {
 		l.links.end(id, "", func(link hide.Link) bool {
 			x, ok := findPart(l.cfg.Tracker.Table(id), link.Column)
-			return ok && l.isCaptured(id) && !l.protects(x, link)
+			return ok && l.isCaptured(id) && !l.protects(x, link) && (!link.Omitted || x.index == rows || !l.policy.omitsAll(x.table))
 		})
 	}
 }

@@ -225,3 +225,6 @@ func (p *policy) evaluateOwn(x part, in schema.ID) protection {
 func (p *policy) includesSome(t *schema.Table, id schema.ID) bool {
 	return p.Include != nil && slices.ContainsFunc(t.Columns, func(c schema.Column) bool { return p.Include.Match(id.String() + "." + c.Name) })
 }
+
+// omitsAll reports whether column.include.list selects no column of t.
+func (p *policy) omitsAll(t *schema.Table) bool { return p.Include != nil && !p.includesSome(t, t.ID) }

@@ -241,7 +241,7 @@ func (l *Ledger) resolve(id schema.ID, suspects []suspect) error {
 			return l.explain(s)
 		}
 		taken[claim(s.candidates[i])] = true
-		if t := s.candidates[i].table; l.policy.Include != nil && !l.policy.includesSome(t, t.ID) { // its names protect nothing later
+		if l.policy.omitsAll(s.candidates[i].table) { // its names protect nothing later
 			l.assume([]suspect{s})
 		}
 	}

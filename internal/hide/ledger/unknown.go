@@ -41,7 +41,7 @@ func isPartial(t *schema.Table) bool { return t.Version == 0 }
 // table may have that definition's hidden data, and only a comparison with it can show where.
 func (l *Ledger) losesEvidence(last *schema.Table, m move) bool {
 	t := m.result()
-	if isPartial(t) || m.before.ID == m.to {
+	if isPartial(t) && !isPartial(last) || m.before.ID == m.to {
 		return isPartial(t) && !isPartial(last)
 	}
 	return slices.ContainsFunc(l.findSuspects(last, t), func(s suspect) bool {
@@ -49,6 +49,16 @@ func (l *Ledger) losesEvidence(last *schema.Table, m move) bool {
 			return link.Origin == s.source.name() && l.links.isLive(link) && hide.Has(t, link.Column)
 		})
 	})
+}
+
+// listNamed returns the columns of t that a setting hides by their own names.
+func (l *Ledger) listNamed(t *schema.Table) (columns []string) {
+	for _, x := range partsOf(t)[1:] {
+		if l.policy.evaluateOwn(x, schema.ID{}).hidesColumn() && !l.isOnlyOmitted(x) {
+			columns = append(columns, x.name().Column)
+		}
+	}
+	return columns
 }
 
 // listLost returns the tables whose definitions are unknown at the end of a history.
