@@ -102,6 +102,7 @@ func undoOperations(w *world, kept stamp, undo func()) {
 		w.ledger.declare(damage{source: "undo", defects: anyDefect, from: kept + 1, through: untilCaughtUp})
 		declareUndoneHidden(w, kept, now)
 		undo()
+		w.ledger.restored.Store(int64(now))
 		w.app.reconnect()
 		for _, branch := range query(w.ctx, w.app.session, "XA RECOVER") {
 			w.app.exec("XA ROLLBACK '" + lastOf(branch).String + "'")

@@ -63,7 +63,7 @@ func noteRename(w *world, s step) {
 	}
 	w.trace.count("effect", secretRenamed)
 	stored := w.cluster.raft.stored()
-	if stored.Tables == 0 || (stored.State.Position.IsZero() && !w.trace.occurred("effect", startedOver)) {
+	if stored.Tables == 0 || (stored.State.Position.IsZero() && (!w.trace.occurred("effect", startedOver) || w.ledger.progress.lastBeforeStream() == forever)) {
 		w.operator.coverNames()
 	}
 }

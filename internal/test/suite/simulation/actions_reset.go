@@ -88,6 +88,9 @@ func applyRemedy(w *world) bool {
 // defineTable sets the definition that a table had in a transaction.
 func defineTable(w *world, table, transaction string) {
 	o := w.journal.find(func(o operation) bool { return w.db.contains(o.position, transaction) })
+	if restored := stamp(w.ledger.restored.Load()); !w.db.gtids && w.trace.occurred("effect", startedOver) {
+		o = w.journal.find(func(o operation) bool { return o.stamp >= restored && w.db.contains(o.position, transaction) })
+	}
 	if o.definitions[table] == "" && w.ledger.firstUndone() != 0 && (!w.db.contains(o.position, transaction) || o.stamp >= w.ledger.firstUndone()) { // a restore has undone the transaction
 		w.operator.reset(connector.ToNow)
 		return

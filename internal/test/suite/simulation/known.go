@@ -95,7 +95,7 @@ func avoidUnknownDefinitions(w *world) (acted bool) {
 func avoidRenamedRows(w *world) (acted bool) {
 	for _, table := range listCaptured(w) {
 		topic := w.cluster.settings.changeTopic(table)
-		if w.ledger.wasRenamed(table) && w.cluster.settings.outputs()[topic] != "" && hasUnpublishedRow(w, topic, table) && avoids(w, renamedRows) {
+		if w.ledger.wasRenamed(table) && w.cluster.settings.outputs()[topic] != "" && hadUnpublishedRow(w, topic, table) && avoids(w, renamedRows) {
 			requestSnapshot(w, arguments{table, "blocking", "all"})
 			settle(w)
 			requestVerification(w, arguments{table, "repair"}) // an earlier run may have given up

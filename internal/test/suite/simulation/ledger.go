@@ -29,6 +29,7 @@ type ledger struct {
 	progress *progress
 
 	finalized   atomic.Int64 // the last operation before an upgrade to level 4 or higher
+	restored    atomic.Int64 // the last undo, after which files and offsets may repeat
 	storesMarks atomic.Bool  // the cluster has level 4 or higher
 
 	mu          sync.Mutex

@@ -94,7 +94,7 @@ func (o *observer) explainsMark(s settings, key mark.Key) bool {
 		// cdcd reads foreign keys from the server, where DDL may already have changed them. The archive lacks the parent.
 		return s.isOn("archive") || had("rename", "swap", "replace", "drop", "undo")
 	case key.Reason == mark.Cascade: // if the connector starts within a swap, or reads it from the archive, the copy has unknown keys
-		return had("added", "moved", "purge", "expire") && had("swap")
+		return (had("added", "moved", "purge", "expire") || o.trace.occurred("stop", exposedError)) && had("swap")
 	}
 	return false
 }

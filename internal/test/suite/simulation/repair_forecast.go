@@ -85,6 +85,16 @@ func hasUnpublishedRow(w *world, topic, table string) bool {
 	return false
 }
 
+// hadUnpublishedRow also accepts a row whose first record is an update or a delete.
+func hadUnpublishedRow(w *world, topic, table string) bool {
+	for _, c := range rowChecks(w, topic, table) {
+		if len(c.records) > 0 && c.records[0].before.exists() {
+			return true
+		}
+	}
+	return hasUnpublishedRow(w, topic, table)
+}
+
 // hadOmittedRow reports whether a row has no record, or had none at some time and was then updated, deleted or read by a snapshot.
 func hadOmittedRow(w *world, topic, table string, at time.Time) bool {
 	repairs := w.repairs.listWrites()
