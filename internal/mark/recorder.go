@@ -291,6 +291,19 @@ func (r *Recorder) marksOf(ids ...schema.ID) (marks []Mark) {
 	return marks
 }
 
+// Load reads the marks from raft. A former owner may have described some of them with outdated definitions.
+func (r *Recorder) Load(ctx context.Context) error {
+	if err := r.storage.Load(ctx); err != nil {
+		return err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, m := range r.set.List() {
+		r.refresh(m.Key)
+	}
+	return nil
+}
+
 func (r *Recorder) refresh(key Key) {
 	if m := r.describe(r.set.marks[key]); m != r.set.marks[key] {
 		r.put(m, true)
