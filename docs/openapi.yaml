@@ -444,6 +444,7 @@ components:
         work_key: {type: string, description: Encrypts the work files of cdcd verify; returned with checkpoint}
         position: {type: object}
         request: {type: object, description: The progress for a receipt; its format may change between releases}
+        protocol: {type: integer, description: The version of the barrier and repair requests that the connector accepts (since 0.5)}
         streaming: {type: boolean}
         suspended: {type: array, items: {type: object}, description: The snapshots that wait for a missing table}
         server: {type: string, description: "host:port"}

@@ -47,7 +47,7 @@ type pendingBarrier struct {
 
 // Barrier executes a barrier request. The last argument returns the connector's committed state.
 func (b *Inbox) Barrier(ctx context.Context, r repair.BarrierRequest, committed func() event.State) (response repair.BarrierResponse, err error) {
-	response.Position = r.Position
+	response.Position, response.Protocol = r.Position, repair.Protocol
 	h := b.handler.Load()
 	if h != nil && r.Wait {
 		response.Position, response.Reached, err = h.awaitPosition(ctx, r.Position)

@@ -8,6 +8,9 @@ import (
 	"cdcd/schema"
 )
 
+// Protocol is the version of the requests. A node rejects the fields of a later one.
+const Protocol = 5
+
 // BarrierRequest queries a connector's server and snapshots.
 type BarrierRequest struct {
 	// Wait delays the response, for a few seconds at most, until the connector has committed every
@@ -42,6 +45,8 @@ type BarrierResponse struct {
 	Streaming bool           `json:"streaming"`
 	Server    string         `json:"server,omitempty"` // host:port; empty unless Streaming
 	Snapshots []Snapshot     `json:"snapshots,omitempty"`
+	// Protocol is [Protocol], or 0 if the connector runs on release 0.4 or older.
+	Protocol int `json:"protocol,omitempty"`
 	// Suspended lists the snapshots that restart when a table is renamed to their name.
 	Suspended []Snapshot `json:"suspended,omitempty"`
 	// Checkpoint is the [mark.Selector.Through] for a scan that starts now. It is set only if Reached is.
