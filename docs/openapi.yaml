@@ -457,6 +457,11 @@ components:
         topic: {type: string}
         version: {type: integer, description: The expected version of the table in the schema history}
         columns: {type: array, items: {type: string}}
+        deleteOnly:
+          type: boolean
+          description: >-
+            Publish no row; a key whose row exists fails. Delete the other keys, with only a tombstone if the
+            connector drops or rejects the delete. Allowed with a select override (since 0.5)
         keys:
           type: array
           minItems: 1

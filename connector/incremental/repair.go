@@ -137,7 +137,7 @@ func (o repairOptions) newJob(r repair.Request, table *schema.Table) (*repairJob
 		return nil, errors.New("the table does not exist or is not captured; check its name and table.include.list")
 	case r.Version != 0 && r.Version != table.Version:
 		return nil, errors.New("its definition has changed; run the command again")
-	case cfg.Snapshot.Select(r.Table) != "":
+	case cfg.Snapshot.Select(r.Table) != "" && !r.DeleteOnly:
 		return nil, errors.New("a repair would bypass snapshot.select.statement.overrides; use cdcd snapshot --blocking instead")
 	}
 	output, err := o.findOutput(r)
@@ -145,6 +145,11 @@ func (o repairOptions) newJob(r repair.Request, table *schema.Table) (*repairJob
 		return nil, err
 	}
 	job := &repairJob{request: r, table: table, output: output, encoder: o.encoder, compared: publish.UsedColumns(cfg, table, output)}
+	if r.DeleteOnly && output == event.ChangeTopicOnly {
+		if job.appendTombstone, err = o.planTombstone(table, r.Topic); err != nil {
+			return nil, err
+		}
+	}
 	outputs, err := publish.NewOutputs(cfg, o.encoder).All(table)
 	if err != nil {
 		return nil, err

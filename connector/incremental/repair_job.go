@@ -49,6 +49,8 @@ type repairJob struct {
 	lookup   *snapshot.ChunkReader
 	indexes  [][]int // for each key of the request, the KeySet.Index of its distinct tuples
 
+	appendTombstone func(*format.Batch) error // see [pipeline.Repair]
+
 	// The stream reads these fields after step 3.
 	encoded *pipeline.Repair
 	skipped []bool // by index in the request
@@ -118,7 +120,10 @@ func (j *repairJob) readRows(ctx context.Context, s *source.Server, flavor event
 
 // encodeKeys encodes the keys whose two reads are equal.
 func (j *repairJob) encodeKeys(ctx context.Context, uncommitted, committed *snapshot.KeyedRows, meta event.Meta) error {
-	j.encoded = &pipeline.Repair{Topic: j.request.Topic, Table: j.table, RowPlan: sync.OnceValues(j.rowPlan), DeletePlan: sync.OnceValues(j.deletePlan)}
+	j.encoded = &pipeline.Repair{
+		Topic: j.request.Topic, Table: j.table, RowPlan: sync.OnceValues(j.rowPlan), DeletePlan: sync.OnceValues(j.deletePlan),
+		DeleteOnly: j.request.DeleteOnly, AppendTombstone: j.appendTombstone,
+	}
 	published := map[int]bool{}
 	for n, k := range j.request.Keys {
 		var key pipeline.RepairKey

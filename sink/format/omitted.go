@@ -193,3 +193,13 @@ func unknownFieldValue(f *contract.Field) shape.Value {
 	}
 	return shape.Value{Kind: f.Schema().Kind}
 }
+
+// AppendTombstone appends a tombstone without headers, to which no transform applies. The caller sets
+// its key, whose schema is s, with [Batch.ReplaceKey].
+func (enc *Encoder) AppendTombstone(b *Batch, topic string, s *shape.Schema) error {
+	if labels, err := compileLabels(enc.key, topic, s); labels != nil || err != nil {
+		return cmp.Or(err, errors.New("cannot write a tombstone without its delete, because the key converter puts the schema id in a header"))
+	}
+	b.Records = append(b.Records, Record{Topic: enc.internTopic(topic), KeyLen: -1, ValueLen: -1, flags: flagTombstone})
+	return nil
+}

@@ -36,6 +36,10 @@ type Repair struct {
 	Table *schema.Table
 	// RowPlan and DeletePlan are called for each key, so they should cache their results.
 	RowPlan, DeletePlan func() (format.Plan, error)
+	// DeleteOnly is [repair.Request.DeleteOnly].
+	DeleteOnly bool
+	// AppendTombstone, if set, replaces a delete that does not reach the topic.
+	AppendTombstone func(*format.Batch) error
 	// FlushState waits until the last committed state survives a crash.
 	FlushState func(context.Context) error
 	// Response is complete when [Barrier.Done] is closed.
@@ -144,6 +148,9 @@ func (p *pipeline) selectRepairRecords(ctx context.Context, r *Repair) {
 // meet a contract's condition is absent. A row that a transform drops is not, because the transform
 // may drop only snapshot rows.
 func (r *Repair) encodeKey(b *format.Batch, k RepairKey) (counter *int, err error) {
+	if r.DeleteOnly && len(k.Rows) > 0 {
+		return nil, errors.New("the row exists, and the request only deletes keys")
+	}
 	from := len(b.Records)
 	for _, rows := range k.Rows {
 		if err := appendRows(b, r.RowPlan, rows); err != nil {
@@ -158,13 +165,23 @@ func (r *Repair) encodeKey(b *format.Batch, k RepairKey) (counter *int, err erro
 	case k.Record == nil, k.Deletes == nil:
 		return &r.Response.Absent, nil
 	}
-	if err := r.appendDelete(b, k.Deletes); err != nil {
+	switch err := r.appendDelete(b, k.Deletes); {
+	case r.AppendTombstone != nil && (err != nil || !r.reachTopic(b.Records[from:])):
+		b.Records = b.Records[:from]
+		if err := r.AppendTombstone(b); err != nil {
+			return nil, err
+		}
+	case err != nil:
 		return nil, fmt.Errorf("encode a delete with placeholders for the columns outside the key: %w", err)
-	}
-	if len(b.Records) == from {
+	case len(b.Records) == from:
 		return nil, errors.New("skipped.operations or the connector's transforms drop the delete")
 	}
 	return &r.Response.Deleted, replaceKeys(b, from, k.Record)
+}
+
+// reachTopic reports whether there are records, and all of them are for the repaired topic.
+func (r *Repair) reachTopic(records []format.Record) bool {
+	return len(records) > 0 && !slices.ContainsFunc(records, func(record format.Record) bool { return record.Topic.Name != r.Topic })
 }
 
 // appendDelete appends the records of the first delete that is not rejected, or of the last one.

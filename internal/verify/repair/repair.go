@@ -28,6 +28,9 @@ type Request struct {
 	// Columns names the columns that select rows. With a [Record], they must be those of its key.
 	Columns []string `json:"columns"`
 	Keys    []Key    `json:"keys"`
+	// DeleteOnly publishes no row: a key whose row exists fails. The other keys get a bare tombstone if
+	// the connector drops or rejects their deletes. It needs [Protocol] 5.
+	DeleteOnly bool `json:"deleteOnly,omitempty"`
 }
 
 // Key identifies a row.

@@ -129,6 +129,43 @@ func TestRepairAPI_BadRequests(t *testing.T) {
 	}
 }
 
+func TestRepairAPI_DeleteOnly(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, setup{})
+	f.exec(repairTable, "INSERT INTO t (id, n) VALUES ('gone', 1), ('stale', 1)")
+	wantRecords := map[repairClient]int{
+		f.addRepairClient("override", map[string]string{
+			"snapshot.select.statement.overrides": f.db + ".t", "snapshot.select.statement.overrides." + f.db + ".t": "SELECT * FROM " + f.db + ".t",
+		}): 2,
+		f.addRepairClient("skipped", map[string]string{"skipped.operations": "d"}): 1,
+		f.addRepairClient("filtered", map[string]string{
+			"transforms": "f", "transforms.f.type": "io.debezium.transforms.Filter", "transforms.f.language": "jsr223.groovy",
+			"transforms.f.condition": "value.after != null", "transforms.f.null.handling.mode": "drop",
+		}): 1,
+		f.addRepairClient("rejected", map[string]string{
+			"transforms": "f", "transforms.f.type": "io.debezium.transforms.Filter", "transforms.f.language": "jsr223.groovy", "transforms.f.condition": "value.after.n > 0",
+		}): 1,
+	}
+	f.start()
+	f.execUnlogged("DELETE FROM t WHERE id = 'gone'", "UPDATE t SET n = 2")
+	for c, want := range wantRecords {
+		r := c.newRequest("gone", "stale")
+		r.DeleteOnly = true
+		c.wantRepair(r, repair.Response{Deleted: 1, Failed: 1, Reason: "the row exists, and the request only deletes keys"})
+		added := c.readRecords()[2:]
+		if len(added) != want {
+			t.Fatalf("%s has %d new records, want %d", c.name, len(added), want)
+		}
+		if last := added[want-1]; string(last.Key) != `{"id":"gone"}` || last.Value != nil || last.Header("cdcd.revision") == "" {
+			t.Errorf("%s ends with %+v, want a tombstone with a revision", c.name, last)
+		}
+		r.Topic = "other"
+		if code, body := c.send("repair", r); code != http.StatusBadRequest || !strings.Contains(body, "topic other") {
+			t.Errorf("%s, another topic: got %d %s", c.name, code, body)
+		}
+	}
+}
+
 func TestRepairAPI_ReadOnlyReplica(t *testing.T) {
 	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
