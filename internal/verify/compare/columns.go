@@ -36,6 +36,18 @@ func (c *Comparer) explainAbsentField(ctx context.Context, readings []Expected, 
 	return verdict{outcome, [...]string{Outdated: reasonColumns, Unknown: reasonRenamed, Different: ""}[outcome]}
 }
 
+// isDropped reports whether a field that the current records lack is that of a dropped or renamed column.
+// It may still contain a hidden value.
+func (c *Comparer) isDropped(id fieldID) bool {
+	named := func(column schema.Column) bool {
+		return column.Name == id.name || shape.AdjustFieldName(string(c.output.cfg.Format.FieldNames), column.Name) == id.name
+	}
+	// In StringConverter's output, an unknown field may be a part of the preceding one. If the whole value is
+	// one column, such as a POINT, no member is known.
+	r := c.topicValue
+	return !r.decoder.OmitsNulls() && r.selection.fields[0].name != "" && !slices.ContainsFunc(c.output.Table.Columns, named)
+}
+
 // explainExtraField classifies a field of a record that the row's record lacks.
 func (c *Comparer) explainExtraField(got *cell) verdict {
 	exists := slices.ContainsFunc(c.output.Table.Columns, func(column schema.Column) bool { return column.Name == got.name })

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -67,9 +68,11 @@ func (c *Comparer) Compare(ctx context.Context, readings []Expected, r *topic.Re
 		want, got := &wanted[i], findCell(found, wanted[i].fieldID)
 		var v verdict
 		switch {
+		case got == nil && slices.ContainsFunc(readings, func(e Expected) bool { return findCell(e.value, want.fieldID).isNull() }):
+			continue
 		case got == nil:
 			v = c.explainAbsentField(ctx, readings, i, r)
-		case c.matchesAny(readings, want, got):
+		case c.matchesAny(readings, want, got), c.isSameValue(want, got):
 			continue
 		default:
 			v, got = c.explain(ctx, want, got, r)
@@ -77,7 +80,7 @@ func (c *Comparer) Compare(ctx context.Context, readings []Expected, r *topic.Re
 		result.add(v, Difference{c.valueColumnName(want), formatCell(want), c.formatPublished(want, got)})
 	}
 	for i := range found {
-		if got := &found[i]; findCell(wanted, got.fieldID) == nil {
+		if got := &found[i]; findCell(wanted, got.fieldID) == nil && !got.dropped && !got.isNull() {
 			result.add(c.explainExtraField(got), Difference{Column: c.valueColumnName(got), Topic: c.formatPublished(got, got)})
 		}
 	}
@@ -138,6 +141,35 @@ func (c *Comparer) isEquivalent(want, got *cell) bool {
 	}
 	return false
 }
+
+// isSameValue reports whether got is the expected number or time at another precision, which its text or
+// its schema reveals.
+func (c *Comparer) isSameValue(want, got *cell) bool {
+	f := want.field
+	if f == nil || f.column < 0 {
+		return false
+	}
+	switch c.output.Table.Columns[f.column].Type {
+	case schema.TypeDecimal, schema.TypeDatetime, schema.TypeTimestamp, schema.TypeTime:
+	default:
+		return false
+	}
+	if want.value.Kind == decode.String && got.value.Kind == decode.String {
+		return f.source != nil && bytes.Equal(trimFraction(want.value.Bytes), trimFraction(got.value.Bytes))
+	}
+	written := &shape.Schema{Name: got.written.LogicalName()}
+	if timeUnit(written) == nil || withoutUnit.Replace(written.Name) != withoutUnit.Replace(f.schema.Name) {
+		return false
+	}
+	a, b := quantity(want.value, f.schema), quantity(got.value, written)
+	return a != nil && b != nil && a.Cmp(b) == 0
+}
+
+var withoutUnit = strings.NewReplacer(".Micro", ".", ".Nano", ".")
+
+var zerosOfFraction = regexp.MustCompile(`(\.\d*[1-9])0*(Z?)$|\.0+(Z?)$`)
+
+func trimFraction(text []byte) []byte { return zerosOfFraction.ReplaceAll(text, []byte("$1$2$3")) }
 
 // explain classifies a field whose values differ. It also returns the record's value as the table
 // version that has probably written it reads it, because a DECIMAL without a schema has no scale.

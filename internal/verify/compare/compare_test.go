@@ -38,12 +38,16 @@ func TestCompare_Modify(t *testing.T) {
 				f := newFixture(t, converter, "CREATE TABLE t (id INT PRIMARY KEY, v "+c.from+", n INT)")
 				before := f.write("t", event.Create, 1, c.old, 1)[0]
 				f.apply("ALTER TABLE t MODIFY v " + c.to)
-				f.wantResult("outdated v", before, 1, c.converted, 1)
+				want := "outdated v"
+				if converter != "" && c.to == "DATETIME(6)" { // the record's schema has its unit
+					want = "equal"
+				}
+				f.wantResult(want, before, 1, c.converted, 1)
 				f.wantResult("different n", before, 1, c.converted, 2)
 				f.wantResult("different v", before, 1, c.unrelated, 1)
 				f.wantResult("different v", f.write("t", event.Create, 1, c.unrelated, 1)[0], 1, c.converted, 1)
 				if f.history = nil; converter != "" && !c.needsHistory {
-					f.wantResult("outdated v", before, 1, c.converted, 1)
+					f.wantResult(want, before, 1, c.converted, 1)
 				}
 			})
 		}
@@ -55,7 +59,7 @@ func TestCompare_Alter(t *testing.T) {
 		changes, want string
 		row           []any
 	}{
-		{"ADD c INT", "outdated c", []any{1, "a", 2, nil}},
+		{"ADD c INT", "equal", []any{1, "a", 2, nil}},
 		{"ADD c INT", "different qty", []any{1, "a", 3, nil}},
 		{"ADD c INT", "different c", []any{1, "a", 2, 5}},
 		{"ADD c INT NOT NULL", "outdated c", []any{1, "a", 2, 0}},
@@ -67,22 +71,22 @@ func TestCompare_Alter(t *testing.T) {
 		{"ADD c INT AUTO_INCREMENT UNIQUE", "outdated c", []any{1, "a", 2, 5}},
 		{"ADD c DATETIME DEFAULT NOW()", "outdated c", []any{1, "a", 2, day(1)}},
 		{"RENAME COLUMN name TO title", "different title", []any{1, "b", 2}},
-		{"RENAME COLUMN name TO title", "unknown title", []any{1, nil, 2}},
+		{"RENAME COLUMN name TO title", "equal", []any{1, nil, 2}},
 		{"RENAME COLUMN name TO x;ADD c INT FIRST;RENAME COLUMN x TO title", "different title", []any{nil, 1, "b", 2}},
 		{"RENAME COLUMN name TO title, RENAME COLUMN qty TO n", "different n", []any{1, "a", 3}},
-		{"CHANGE qty n VARCHAR(9) FIRST", "outdated n qty", []any{"2", 1, "a"}},
+		{"CHANGE qty n VARCHAR(9) FIRST", "outdated n", []any{"2", 1, "a"}},
 		{"CHANGE qty n VARCHAR(9) FIRST", "different n", []any{"3", 1, "a"}},
-		{"DROP qty, ADD n INT", "outdated n qty", []any{1, "a", nil}},
-		{"DROP qty;ADD n INT DEFAULT 7", "outdated n qty", []any{1, "a", 7}},
-		{"DROP name", "outdated name", []any{1, 2}},
-		{"RENAME COLUMN name TO title", "outdated title name", []any{1, "a", 2}},
+		{"DROP qty, ADD n INT", "equal", []any{1, "a", nil}},
+		{"DROP qty;ADD n INT DEFAULT 7", "outdated n", []any{1, "a", 7}},
+		{"DROP name", "equal", []any{1, 2}},
+		{"RENAME COLUMN name TO title", "outdated title", []any{1, "a", 2}},
 		{"MODIFY name VARCHAR(40) FIRST", "equal", []any{"a", 1, 2}},
 		{"MODIFY qty BIGINT", "different qty", []any{1, "a", 3}},
 		{"DROP qty;ADD qty INT DEFAULT 7", "unknown qty", []any{1, "a", 7}},
 		{"RENAME COLUMN qty TO old;ADD qty INT", "outdated old qty", []any{1, "a", 2, 0}},
 		{"MODIFY id BIGINT", "equal", []any{1, "a", 2}},
 		{"MODIFY id VARCHAR(9)", "outdated id", []any{"1", "a", 2}},
-		{"RENAME COLUMN id TO k", "outdated k id", []any{1, "a", 2}},
+		{"RENAME COLUMN id TO k", "outdated k", []any{1, "a", 2}},
 	} {
 		for name, properties := range map[string]string{"json": "", "avro": avro, "unwrapped": withSchemas + unwrap + "u:add.fields=op"} {
 			t.Run(name+"/"+c.changes, func(t *testing.T) {
@@ -111,7 +115,7 @@ func TestCompare_UnrelatedAlter(t *testing.T) {
 		"another day":     {avro, "DATETIME", "", "MODIFY v DATETIME(6)", true, day(1), []any{1, day(2)}, "different v"},
 		"not a number":    {"", "VARCHAR(9)", "", "MODIFY v INT", true, "x", []any{1, 5}, "unknown v"},
 		"renamed":         {"", "INT", "", "RENAME COLUMN v TO w", true, 5, []any{1, 6}, "unknown w"},
-		"only renamed":    {"", "DECIMAL(4,1)", "", "RENAME COLUMN v TO w", true, decimal(5), []any{1, decimal(5)}, "outdated w v"},
+		"only renamed":    {"", "DECIMAL(4,1)", "", "RENAME COLUMN v TO w", true, decimal(5), []any{1, decimal(5)}, "outdated w"},
 		"date not null":   {"", "DATETIME", "", "MODIFY v DATETIME NOT NULL", false, nil, []any{1, day(1)}, "different v"},
 		"float":           {"", "FLOAT", "", "MODIFY v DOUBLE", false, single, []any{1, 1000.009}, "different v"},
 		"newer type":      {avro, "VARCHAR(30)", "MODIFY v DATETIME", "ADD c INT", false, day(1), []any{1, day(2), nil}, "different v"},
@@ -139,7 +143,11 @@ func TestCompare_AddedColumnInEachConverter(t *testing.T) {
 		r := f.write("t", event.Create, 1, "a", 2)[0]
 		f.alter("ADD (a TEXT, b TEXT NOT NULL, c VARCHAR(9) DEFAULT 'xy', d ENUM('a','b') NOT NULL, e BOOL, f BOOL DEFAULT 2, g DOUBLE, h POINT, " +
 			"i DECIMAL(4,1) DEFAULT 1.26, j DECIMAL(4,1) NOT NULL, k DATETIME, l JSON, m BLOB, n ENUM('a') DEFAULT 'A', o INT DEFAULT 1.5, p CHAR(1) DEFAULT 0x41)")
-		f.wantResult("outdated a b c d e f g h i j k l m n o p", r, 1, "a", 2, nil, "", "xy", "a", nil, 2, nil, nil, decimal(13), decimal(0), nil, nil, nil, "a", 2, "A")
+		want := "outdated b c d f i j n o p" // the others are NULL
+		if strings.Contains(properties, "with.3.chars") {
+			want = "outdated a b c d f i j n o p"
+		}
+		f.wantResult(want, r, 1, "a", 2, nil, "", "xy", "a", nil, 2, nil, nil, decimal(13), decimal(0), nil, nil, nil, "a", 2, "A")
 	}
 }
 
@@ -285,5 +293,27 @@ func TestCompare_ParsesSchemaOnceForAllVersions(t *testing.T) {
 	}
 	if few, many := countAllocations(4), countAllocations(40); many > 2*few {
 		t.Errorf("a record needs %v allocations after 40 renames, and %v after 4", many, few)
+	}
+}
+
+// A verification must not read the rows again for such records.
+func TestDigest_SurvivesHarmlessDDL(t *testing.T) {
+	for _, properties := range []string{"", withSchemas, avro, protobuf, unwrap} {
+		f := newFixture(t, properties, orders)
+		r := f.write("t", event.Create, 1, "a", 2)[0]
+		f.alter("DROP name;ADD note TEXT")
+		c := f.comparer()
+		if row, _ := f.expect(c, 1, 2, nil); f.digest(c, r).Value != row.Value {
+			t.Errorf("%q: the digests differ", properties)
+		}
+	}
+}
+
+func TestCompare_KeyOfAnotherColumnIsNotRenamed(t *testing.T) {
+	f := newFixture(t, "", orders)
+	r := f.write("t", event.Create, 1, "a", 2)[0]
+	f.alter("DROP id, ADD n BIGINT PRIMARY KEY")
+	if !f.comparer().HasFormerKey(t.Context(), r) {
+		t.Error("the old key is read as a key of the new column")
 	}
 }

@@ -8,7 +8,6 @@ import (
 
 	"cdcd/internal/verify/decode"
 	"cdcd/internal/verify/topic"
-	"cdcd/schema"
 	"cdcd/sink/shape"
 )
 
@@ -32,8 +31,8 @@ func (c *Comparer) readHeaders(r *topic.Record) {
 	}
 }
 
-// learnRenamedKey treats an unknown key field as a former name of the field at its position, unless
-// the table has had both columns at once. It reports whether the key must be decoded again, which
+// learnRenamedKey treats an unknown key field as a former name of the field at its position, if the
+// history shows that rename. It reports whether the key must be decoded again, which
 // gives a field without a schema its type.
 func (c *Comparer) learnRenamedKey() (learned bool) {
 	k := c.topicKey
@@ -46,11 +45,7 @@ func (c *Comparer) learnRenamedKey() (learned bool) {
 		if old.field != nil || old.name == "" || len(f.path) != 1 || findCell(k.cells, f.fieldID) != nil {
 			continue
 		}
-		hasBoth := func(t *schema.Table) bool {
-			a, b := t.Column(old.name), t.Column(c.output.Table.Columns[f.column].Name)
-			return a >= 0 && b >= 0 && a != b
-		}
-		if !hasBoth(c.output.Table) && !slices.ContainsFunc(c.output.lineage.versions, hasBoth) {
+		if c.wasRenamed(old.fieldID, f.column) {
 			s, learned = s.withAlias(old.fieldID, f), true
 		}
 	}
@@ -58,6 +53,22 @@ func (c *Comparer) learnRenamedKey() (learned bool) {
 		c.topicKey = newReader(c.output.keys, decode.Topic, s)
 	}
 	return learned
+}
+
+// wasRenamed reports whether the column of a former key field has become a current column.
+func (c *Comparer) wasRenamed(id fieldID, column int) bool {
+	for n, old := range c.versions() {
+		if f := old.key.members[id]; f != nil {
+			return c.findSuccessor(n, old.table.Columns[f.column].Name) == column
+		}
+	}
+	return false
+}
+
+// HasFormerKey reports whether the key of a record has other fields than the current keys.
+func (c *Comparer) HasFormerKey(ctx context.Context, r *topic.Record) bool {
+	current, _ := c.readKey(ctx, r)
+	return !current
 }
 
 // orderKey sorts the cells like the selected fields, and reports whether these are all the cells.

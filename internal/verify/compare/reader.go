@@ -20,6 +20,7 @@ type reader struct {
 	markerAt        []int  // the path index of each marker
 	slots           []slot // by position in the latest record, which avoids a map lookup for each field
 	normalized, buf []byte
+	isDropped       func(fieldID) bool // may be nil
 
 	// The result of the last read.
 	cells              []cell
@@ -33,6 +34,7 @@ type slot struct {
 
 	field    *field // nil if the current records lack the member
 	compared bool
+	dropped  bool // the member belongs to no current column
 	nameHash uint64
 }
 
@@ -42,6 +44,11 @@ type cell struct {
 
 	value   decode.Value
 	written decode.Type
+}
+
+// isNull reports whether a consumer cannot distinguish the cell from an absent field.
+func (c *cell) isNull() bool {
+	return c.value.Kind == decode.Null || c.field != nil && c.written.WritesNullAsZero() && mayBeNullAsZero(c)
 }
 
 func newReader(c *decode.Converter, origin decode.Origin, s *selection) *reader {
@@ -95,6 +102,7 @@ func (r *reader) newSlot(id fieldID) slot {
 	if s.field, s.compared = r.selection.lookup(id); s.field != nil {
 		id = s.field.fieldID // an alias has the hash of the current name
 	}
+	s.dropped = s.field == nil && r.isDropped != nil && r.isDropped(id)
 	s.nameHash = xxhash.Sum64String(id.name) + uint64(id.parent)<<8
 	return s
 }
@@ -128,10 +136,14 @@ func (r *reader) normalize(c *cell) decode.Value {
 	return c.value
 }
 
-// hashValue returns a hash of the cells that does not depend on their order.
+// hashValue returns a hash of the cells that does not depend on their order. It omits NULL and dropped
+// columns, so that a record remains equal to its row after harmless DDL.
 func (r *reader) hashValue() (sum uint64) {
 	for i := range r.cells {
 		c := &r.cells[i]
+		if c.dropped || c.isNull() {
+			continue
+		}
 		v := r.normalize(c)
 		high, low := bits.Mul64(xxhash.Sum64(v.Bytes), (c.nameHash+uint64(v.Kind)<<1)|1)
 		sum += high ^ low
