@@ -75,8 +75,8 @@ func (b *Backfill) Fail(id schema.ID, err error) {
 	b.log.Error("cannot backfill a table; fix the cause and restart the connector", zap.Stringer("table", id), zap.Error(err))
 }
 
-// Failed reports whether Fail was called for a table.
-func (b *Backfill) Failed(id schema.ID) bool { return b.failed[id] }
+// Failed reports whether Fail was called for a table. b may be nil.
+func (b *Backfill) Failed(id schema.ID) bool { return b != nil && b.failed[id] }
 
 // NoteDDL records the renames of a statement that the tracker is about to apply. It collapses
 // chains of renames. It omits a table that replaces another one, as in an online schema change.
@@ -107,9 +107,9 @@ func (b *Backfill) StartsByRename(next event.Backfill) bool {
 	})
 }
 
-func (b *Backfill) wasPublished(old event.Backfill) bool {
-	return b.Selects(old) || old.Contract == "" && b.filter.HasChangeTopic(old.Table)
-}
+// wasPublished reports whether a table's topic has the rows that it had under a former name. Only a contract
+// keeps its topic.
+func (b *Backfill) wasPublished(old event.Backfill) bool { return old.Contract != "" && b.Selects(old) }
 
 // backfillRenamed requests the backfill of tables that a committed statement gave a captured
 // name. An unfinished backfill restarts under the table's new name.
