@@ -69,14 +69,14 @@ func TestVerifications_RolesBodiesAndAudit(t *testing.T) {
 	f(operatorToken, start, "", 200, `{"queued":1}`)
 	f(adminToken, start, `{"tables":["db.a"],"repair":true}`, 200, "")
 	f(adminToken, approve, approval, 200, "")
-	if got := fmt.Sprint(n.queued); got != "[{[] false false} {[db.a] false true} {[{db.a 7 0}]}]" {
+	if got := fmt.Sprint(n.queued); got != "[{[] false false} {[db.a] false true} {[{db.a 7 <nil> 0}]}]" {
 		t.Errorf("queued %s", got)
 	}
 	var audited []any
 	for _, e := range n.logs.FilterMessageSnippet("requested").FilterField(zap.String("connector", "shop")).All() {
 		audited = append(audited, e.ContextMap()["user"], e.ContextMap()["repair"], e.ContextMap()["repairs"])
 	}
-	if got := fmt.Sprint(audited); got != "[shift false <nil> http.token true <nil> http.token <nil> [{db.a 7 0}]]" {
+	if got := fmt.Sprint(audited); got != "[shift false <nil> http.token true <nil> http.token <nil> [{db.a 7 <nil> 0}]]" {
 		t.Errorf("the audit log has %s", got)
 	}
 	if refused := n.logs.FilterMessageSnippet("unauthorized").Len(); refused != 4 {
@@ -119,7 +119,7 @@ func TestPage_VerifiesAndApprovesShownDeletes(t *testing.T) {
 		t.Fatalf("an administrator has the links %q, and an operator %q", all, links(operator, page))
 	}
 	verifyAll, approve, repairOne := all[0], all[3], all[5]
-	expect(approve, "&lt;table&gt; is empty", "delete 1,200 of")
+	expect(approve, "&lt;table&gt; is empty", "delete 1,200 keys, add 0 and overwrite 0")
 	form := links(admin, approve)[0]
 	wait.Deletes = 1300 // after the confirmation was shown
 	for _, path := range []string{form, repairOne} {
@@ -132,7 +132,7 @@ func TestPage_VerifiesAndApprovesShownDeletes(t *testing.T) {
 	expect(admin.submit(form, ""), "Queued 1 topic.")
 	admin.submit(links(admin, repairOne)[0], "")
 	operator.submit(links(operator, verifyAll)[0], "")
-	if got := fmt.Sprint(n.queued); got != "[{[{d.b.<a>& (contract v1) 1200 9}]} {[db.b] false true} {[] false false}]" {
+	if got := fmt.Sprint(n.queued); got != "[{[{d.b.<a>& (contract v1) 1200 <nil> 9}]} {[db.b] false true} {[] false false}]" {
 		t.Errorf("queued %s", got)
 	}
 	n.err = incremental.ErrNotStreaming

@@ -41,7 +41,8 @@ type Cascade struct {
 	Columns []int  // an update cascades if it changes one of these, or if they are nil
 }
 
-func (r *reader) markCascade(c *Cascade) {
+// markCascade marks the outputs of c. Only an update can give a child another key.
+func (r *reader) markCascade(c *Cascade, mayBeUpdate bool) {
 	if len(c.Outputs) == 0 || r.txn == nil {
 		return
 	}
@@ -49,7 +50,7 @@ func (r *reader) markCascade(c *Cascade) {
 	if b := r.xa.current; b != nil && !slices.Contains(b.cascades, c) {
 		b.cascades = append(b.cascades, c)
 	}
-	r.cfg.marks.Repeat(mark.Cause{Reason: mark.Cascade, Outputs: c.Outputs}, c.Text, r.txn.ID)
+	r.cfg.marks.Repeat(mark.Cause{Reason: mark.Cascade, Outputs: c.Outputs, KeyChanged: mayBeUpdate}, c.Text, r.txn.ID)
 }
 
 // checkCascades marks the outputs to which a rows event may have cascaded.
@@ -70,7 +71,7 @@ func (r *reader) checkCascades(e *rawRows, flags uint16) {
 }
 
 func (r *reader) markDelete(p *Parent) {
-	if r.markCascade(&p.Delete); p.Observe != nil {
+	if r.markCascade(&p.Delete, false); p.Observe != nil {
 		p.Observe(true, nil)
 	}
 }
@@ -78,7 +79,7 @@ func (r *reader) markDelete(p *Parent) {
 func (r *reader) markUpdate(p *Parent, changed []bool) {
 	for i := range p.Updates {
 		if c := &p.Updates[i]; changed == nil || c.Columns == nil || slices.ContainsFunc(c.Columns, func(n int) bool { return changed[n] }) {
-			r.markCascade(c)
+			r.markCascade(c, true)
 		}
 	}
 	if p.Observe != nil {

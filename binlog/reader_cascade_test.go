@@ -13,9 +13,9 @@ import (
 // oneParent treats every table as the same parent, and as in scope.
 type oneParent struct{ parent Parent }
 
-func (p *oneParent) Parent(schema.ID, *event.Txn) *Parent         { return &p.parent }
-func (*oneParent) Unarchived() *Cascade                           { return &Cascade{} }
-func (*oneParent) Unverifiable(*schema.Table, mark.Output) string { return "" }
+func (p *oneParent) Parent(schema.ID, *event.Txn) *Parent        { return &p.parent }
+func (*oneParent) Unarchived() *Cascade                          { return &Cascade{} }
+func (*oneParent) Traits(*schema.Table, mark.Output) mark.Traits { return mark.Traits{} }
 
 func (*oneParent) Topic(*schema.Table, mark.Output) string { return "" }
 func (*oneParent) Outputs(t *schema.Table, _ mark.Reason) []mark.Output {

@@ -13,6 +13,7 @@ import (
 	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/routing"
 	"cdcd/internal/hide/ledger"
+	"cdcd/internal/mark"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -102,13 +103,18 @@ func leavesEmpty(d schema.DDL, flavor schema.Flavor, database string) bool {
 	return len(parts) == 1 && parts[0].Kind == schema.PartDatabase && parts[0].ID.Database == database && !schema.MayBeSkipped(d, flavor)
 }
 
-// loadBackfillTables reads the missing definitions of the tables that wait for a backfill. If
+// loadBackfillTables reads the missing definitions of the tables that wait for a backfill or a repair. If
 // unread DDL may change such a table, the stream stops again once it has passed that DDL. No
 // binlog dump may be open.
 func (s *session) loadBackfillTables(ctx context.Context) error {
 	missing := map[schema.ID]bool{}
 	for _, b := range s.at.state.Signals.Backfilling() {
 		if id := b.Table; s.backfill.Selects(b) && s.at.tracker.Table(id) == nil && !s.backfill.Failed(id) {
+			missing[id] = true
+		}
+	}
+	for _, m := range s.marks.List() {
+		if id := m.Output.Table; m.Unverifiable == mark.UnknownDefinition && s.at.tracker.Table(id) == nil && !s.backfill.Failed(id) {
 			missing[id] = true
 		}
 	}
@@ -126,12 +132,15 @@ func (s *session) loadBackfillTables(ctx context.Context) error {
 			return err
 		}
 	}
-	s.backfill.LoadAfter, err = s.reader.scanLaterDDL(ctx, s.at, srv, func(d schema.DDL) bool {
+	after, err := s.reader.scanLaterDDL(ctx, s.at, srv, func(d schema.DDL) bool {
 		maps.DeleteFunc(missing, func(id schema.ID, _ bool) bool { return schema.Touches(d, s.info.Flavor.Dialect(), id) })
 		return len(missing) == 0
 	})
 	if err != nil {
 		return err
+	}
+	if s.backfill != nil {
+		s.backfill.LoadAfter = after
 	}
 	s.queueIn(&s.at.state).Cancel(jobs.NoSuchTable, func(j jobs.Job) bool { return j.IsPendingBackfill() && missing[j.Table] && absent[j.Table] })
 	return s.storeBackfillTables(ctx, slices.DeleteFunc(loaded.Tables(), func(t *schema.Table) bool { return !missing[t.ID] }))
@@ -148,8 +157,12 @@ func (s *session) loadBackfillTable(ctx context.Context, srv *source.Server, int
 	case ctx.Err() != nil || !isDefinitionUnavailable(err):
 		return false, err
 	}
-	s.backfill.Fail(id, err)
 	waiting := slices.DeleteFunc(jobs.List(s.at.state.Signals), func(j jobs.Job) bool { return j.Table != id || !j.IsPendingBackfill() })
+	if len(waiting) == 0 || s.backfill == nil {
+		s.log.Warn("cannot read the definition of a marked table; set it with cdcd schema set, or dismiss the mark", zap.Stringer("table", id), zap.Error(err))
+		return false, nil
+	}
+	s.backfill.Fail(id, err)
 	s.queueIn(&s.at.state).Mark("the table's definition cannot be read for its backfill", waiting...)
 	return false, nil
 }

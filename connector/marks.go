@@ -10,6 +10,7 @@ import (
 	"cdcd/connector/internal/scope"
 	"cdcd/internal/base/message"
 	"cdcd/internal/mark"
+	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink/target"
 )
@@ -18,6 +19,7 @@ func (c *Connector) newRecorder() *mark.Recorder {
 	store, _ := c.deps.Store.(mark.Store)
 	return mark.NewRecorder(mark.Config{
 		Store: store, Scope: scope.New(&c.cfg), Logger: c.deps.Logger, Commit: c.inbox.RequestCommit, Position: c.status.describePosition,
+		StoresObstacles: func() bool { return levelOf(c.deps.Store) >= offsets.Level5 },
 	})
 }
 

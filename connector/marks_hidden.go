@@ -38,7 +38,7 @@ func (r *reconfiguration) markHidden(ctx context.Context) error {
 			byKeyChange[changed] = append(byKeyChange[changed], o)
 		}
 		for changed, outputs := range byKeyChange {
-			marks.Add(mark.Cause{Reason: mark.Values, Outputs: outputs, KeyChanged: changed}, mark.HidingEdit)
+			marks.Add(mark.Cause{Reason: mark.Values, Outputs: outputs, Rekeys: changed}, mark.HidingEdit)
 		}
 	}
 	marks.SetNote(edit.NoteName, edit.Encode(r.cfg, r.recorder.Key, note))

@@ -80,7 +80,7 @@ func (c *keyChecker) check(t *schema.Table) {
 			continue
 		}
 		if strings.HasPrefix(note, now.topic+" ") && !awaitsRepair {
-			c.marks.Add(mark.Cause{Reason: mark.Values, Outputs: []mark.Output{o}, KeyChanged: true}, "the record keys have changed, as after an edit of the connector")
+			c.marks.Add(mark.Cause{Reason: mark.Values, Outputs: []mark.Output{o}, Rekeys: true}, "the record keys have changed, as after an edit of the connector")
 		}
 		c.marks.SetNote(keyNote(o), now.String())
 	}

@@ -33,7 +33,7 @@ func (o *output) openWatch(ctx context.Context, cfg *config.Config) {
 	newTopics := sync.OnceValues(func() (*routing.Topics, error) { return routing.NewTopics(ctx, cfg) })
 	newCause := func(names []string, keyChanged bool) mark.Cause {
 		c := mark.OfAll(mark.Target)
-		c.KeyChanged = keyChanged
+		c.Rekeys = keyChanged
 		topics, err := newTopics()
 		switch tables, known := o.listTables(ctx); {
 		case !known || err != nil:

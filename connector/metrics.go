@@ -15,6 +15,7 @@ import (
 	"cdcd/internal/health/status"
 	"cdcd/internal/large"
 	"cdcd/internal/verify/auto"
+	"cdcd/schema"
 	"cdcd/sink/format"
 )
 
@@ -34,6 +35,7 @@ type Metrics struct {
 	cascadingKeys, hiddenByOrigin            prometheus.Gauge
 
 	activity               *activity.Recorder
+	onRows                 atomic.Pointer[func(schema.ID)] // receives the table of each delivered batch
 	latency                progress.Latency
 	tableDesc, latencyDesc *prometheus.Desc
 	lastEvent              prometheus.Gauge
@@ -252,7 +254,14 @@ func (m pipelineMetrics) Encoded(b *format.Batch) {
 	m.recordBytes.Add(float64(len(b.Data)))
 }
 
-func (m pipelineMetrics) Delivered(rows []activity.Rows) { m.activity.CountRows(rows, time.Now()) }
+func (m pipelineMetrics) Delivered(rows []activity.Rows) {
+	m.activity.CountRows(rows, time.Now())
+	if onRows := m.onRows.Load(); onRows != nil {
+		for _, r := range rows {
+			(*onRows)(r.Table.ID)
+		}
+	}
+}
 
 func (m pipelineMetrics) WatchQueue(bytes func() int64) {
 	m.queueBytes.Store(&bytes)

@@ -21,12 +21,14 @@ func (c *Connector) newScheduler() *auto.Scheduler {
 	if c.cfg.SinkType != "" {
 		host.Node = nil
 	}
-	return auto.New(auto.Config{
+	s := auto.New(auto.Config{
 		Host: host, Connector: c.cfg.Name, Policy: c.cfg.Repair, Marks: c.marks, Throttle: c.throttle, Logger: c.deps.Logger, Metrics: m.verifications,
 		Reroutes: len(c.cfg.Format.Transforms) > 0 || c.cfg.Format.Naming.Rename != nil,
 		Barrier:  c.barrier, Repair: c.inbox.Repair, LagSeconds: func() float64 { return max(m.lagSeconds(), m.commits.Seconds()) },
 		History: func(ctx context.Context) ([]*schema.Table, error) { return c.deps.Store.Tables(ctx, math.MaxInt64) }, // deletes no version
 	})
+	m.onRows.Store(new(s.NoteRows))
+	return s
 }
 
 // Verifications returns the scheduler of a connector that runs in this process, or nil.
@@ -78,6 +80,9 @@ func (c *Connector) barrier(ctx context.Context, r repair.BarrierRequest) (repai
 		return repair.BarrierResponse{}, err
 	}
 	response, err := c.inbox.Barrier(ctx, r, func() event.State { return c.Status().State })
+	if !r.Rows.IsAll() {
+		response.Rows = c.verifications.Completeness(r.Rows)
+	}
 	if r.Receipt != "" {
 		response.Request = jobs.DescribeRequest(c.status.signals.Load(), r.Receipt)
 		response.Request.SnapshotLetters = c.status.snapshotLetters.Load()

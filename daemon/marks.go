@@ -93,9 +93,9 @@ func (r *runner) clearMarks(ctx context.Context, name string, request status.Cle
 	if store.Level() < offsets.Level4 {
 		return nil, explainUnstoredMarks(name)
 	}
-	deletions := stored.Select(request.Selector)
-	for _, d := range deletions {
+	update := stored.Remove(request.Selector, request.By)
+	for _, d := range update.Delete {
 		cleared = append(cleared, d.Key)
 	}
-	return cleared, store.UpdateMarks(ctx, mark.Update{Delete: deletions})
+	return cleared, store.UpdateMarks(ctx, update)
 }

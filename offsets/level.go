@@ -1,6 +1,11 @@
 package offsets
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+
+	"cdcd/internal/mark"
+)
 
 // Level is the version of the cluster's storage format. Each release that adds a raft command
 // or a field defines a new level. Nodes write only data that the cluster's current level
@@ -20,7 +25,7 @@ const (
 	Level3 Level = 3
 	// Level4 (release 0.4) adds the commands UpdateMarks and PruneTables, Entry.Ends, and fields of Offset.
 	Level4 Level = 4
-	// Level5 (release 0.5) adds fields of the schema history, and connector properties that older
+	// Level5 (release 0.5) adds fields of the schema history and of marks, and connector properties that older
 	// releases ignore.
 	Level5 Level = 5
 	Newest       = Level5
@@ -49,7 +54,12 @@ func Needs(c Command) Level {
 		return c.Level
 	case Configure, Restart, NoteTopics:
 		return Level2
-	case UpdateMarks, PruneTables:
+	case UpdateMarks:
+		if slices.ContainsFunc(c.Update.Put, func(m mark.Mark) bool { return m.Obstacle != mark.Obstacle{} }) {
+			return Level5
+		}
+		return Level4
+	case PruneTables:
 		return Level4
 	case Mirror:
 		level := Level1

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/schema"
 )
 
@@ -58,6 +59,14 @@ func TestNeeds_DeduplicatingSink(t *testing.T) {
 	for _, o := range []Offset{{MessageEpoch: "e"}, {Marks: "m"}, {Snapshot: &event.Progress{Replay: true}}} {
 		if got := Needs(Mirror{Entries: []Entry{{Offset: o}}}); got != Level3 {
 			t.Errorf("%+v: got level %d, want 3", o, got)
+		}
+	}
+}
+
+func TestNeeds_Obstacle(t *testing.T) {
+	for want, m := range map[Level]mark.Mark{Level4: {}, Level5: {Obstacle: mark.Obstacle{Reason: "r"}}} {
+		if got := Needs(UpdateMarks{Update: mark.Update{Put: []mark.Mark{m}}}); got != want {
+			t.Errorf("got level %d, want %d", got, want)
 		}
 	}
 }

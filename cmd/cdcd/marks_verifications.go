@@ -117,7 +117,7 @@ func marksApproveCommand(config *string) *cobra.Command {
 		Short: "Approve the repairs that wait for an operator",
 		Long: `List the repairs that exceed the limits of an automatic repair, and queue them after
 a confirmation. Check first that the connector reads the right database. A repair
-waits again if it finds many more deletes than the command has shown.
+waits again if it finds many more differences than the command has shown.
 
 The command needs the administer role. The node logs the user and the repairs.`,
 		Example: `  cdcd marks approve shop
@@ -140,18 +140,19 @@ func (f approveFlags) run(cmd *cobra.Command, n nodeClient, name string) error {
 	byTable, byContract := cmd.Flags().Changed("table"), cmd.Flags().Changed("contract")
 	printf := printfTo(cmd.OutOrStdout())
 	var repairs []status.Approval
-	var deletes int64
+	var deletes, writes int64
 	for _, v := range list.Outputs {
 		isNamed := v.Output.Contract == f.contract && (v.Output.Table.String() == f.table || !byTable && f.contract != "")
 		if v.Wait != nil && (isNamed || !byTable && !byContract) {
 			printf("%s: %s\n  %s\n", v.Output.String(), v.Wait.Reason, humanize.RepairEffect(v.Wait))
-			repairs, deletes = append(repairs, status.Approval{Output: v.Output, Deletes: v.Wait.Deletes, Through: v.Wait.Through}), deletes+v.Wait.Deletes
+			repairs, deletes, writes = append(repairs, v.Wait.Approve(v.Output)), deletes+v.Wait.Deletes, writes+v.Wait.Writes
 		}
 	}
 	if len(repairs) == 0 {
 		return fmt.Errorf("no matching repair waits for approval; see cdcd marks list %s --verifications", message.ShellWord(name))
 	}
-	printf("Connector %s will delete %s from %s. Check that it reads the right database.\n", name, humanize.Plural(int(deletes), "key"), humanize.Plural(len(repairs), "topic"))
+	printf("Connector %s will delete %s and publish %s in %s. Check that it reads the right database.\n",
+		name, humanize.Plural(int(deletes), "key"), humanize.Plural(int(writes), "row"), humanize.Plural(len(repairs), "topic"))
 	if err := confirm(cmd, f.yes, name); err != nil {
 		return err
 	}

@@ -63,13 +63,13 @@ func TestMarks_ListsAndApprovesRepairs(t *testing.T) {
 	check("list crm", "", "", "warning: cannot list the verifications", "has 1 mark")
 	check("list shop --verifications", "", "", "equal    2001-09-09T01:46:40Z  77", "\n  The last attempt failed: denied")
 	check("list shop --verifications --json", "", "", `"liveKeys": 5000`)
-	check("approve shop", "", "", "delete 25,000 keys from 1,001 topics", "nothing was changed")
+	check("approve shop", "", "", "delete 25,000 keys and publish 3,000 rows in 1,001 topics", "nothing was changed")
 	check("approve shop", "crm\n", "", "nothing was changed")
 	check("approve shop --table= --yes", "", "", "no matching repair")
 	check("approve shop --contract= --yes", "", "", "no matching repair")
-	check("approve shop --table db.t1", "shop\n", "1 {db.t1 20 0}", "db.t1: too many", "delete 20 of the topic's 30 keys, and publish 3 rows")
-	check("approve shop --table db.t1 --contract v1 --yes", "", "1 {db.t1 (contract v1) 5000 9}", "Approved 1 repair.")
-	check("approve shop --yes", "", "1000 {db.t1 (contract v1) 5000 9}1 {db.t999 20 0}", "Approved 1,001 repairs.")
+	check("approve shop --table db.t1", "shop\n", "1 {db.t1 20 <nil> 0}", "db.t1: too many", "delete 20 keys, add 0 and overwrite 3. The topic has 30 keys")
+	check("approve shop --table db.t1 --contract v1 --yes", "", "1 {db.t1 (contract v1) 5000 <nil> 9}", "Approved 1 repair.")
+	check("approve shop --yes", "", "1000 {db.t1 (contract v1) 5000 <nil> 9}1 {db.t999 20 <nil> 0}", "Approved 1,001 repairs.")
 }
 
 func TestStatus_Verification(t *testing.T) {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"cdcd/event"
@@ -53,7 +54,7 @@ func verificationLine(name string, s status.VerificationSummary) string {
 	return event.Printable(line)
 }
 
-// markLines returns three printable lines for each mark.
+// markLines returns the printable lines of marks.
 func markLines(marks []status.Mark, indent string) (lines []string) {
 	add := func(format string, args ...any) {
 		lines = append(lines, indent+event.Printable(fmt.Sprintf(format, args...)))
@@ -65,7 +66,9 @@ func markLines(marks []status.Mark, indent string) (lines []string) {
 		}
 		add("%s (%s): %s", m.Output, m.Reason, m.Cause)
 		add("  %s", at)
-		add("  %s %s", humanize.FixLabel(m.Mark), m.Fix)
+		for _, step := range humanize.Fix(m) {
+			add("  %s", strings.TrimSpace(step.Text+" "+step.Command))
+		}
 	}
 	return lines
 }

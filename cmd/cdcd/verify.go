@@ -46,6 +46,10 @@ For a table in cdcd.repair.exclude.list, keys without a row are listed as
 unknown, but do not affect the exit code, and --repair keeps them. To delete
 them, pass --repair and name the table, without --marked.
 
+--delete-extra makes --repair delete every key without a row from the named
+tables' topics, even if the connector retains such keys, skips or filters changes,
+or has a select override.
+
 Exit codes:
   0  the topics match the tables
   1  keys are missing, extra, different or duplicate
@@ -102,6 +106,7 @@ func verifyCommand() *cobra.Command {
 	flags.BoolVar(&o.Restart, "restart", false, "discard the checkpoints of an interrupted run")
 	flags.DurationVar(&o.Timeout, "timeout", 5*time.Minute, "limit each wait for the connector or Kafka")
 	flags.BoolVar(&v.repair, "repair", false, "make the connector republish rows that differ and delete extra keys")
+	flags.BoolVar(&o.DeleteExtra, "delete-extra", false, "make --repair also delete the keys without a row that the configuration keeps")
 	flags.BoolVar(&v.yes, "yes", false, "skip the confirmation of --repair")
 	return cmd
 }
@@ -126,7 +131,7 @@ func (v *verifier) run(cmd *cobra.Command, args []string) error {
 	return err
 }
 
-func (v *verifier) validateFlags(ctx context.Context) error {
+func (v *verifier) validateFlags(ctx context.Context, args []string) error {
 	switch o := v.options; {
 	case o.MaxFindings < 0 || v.limits.Rows < 0 || v.limits.Bytes < 0:
 		return errors.New("--max-findings, --rows-per-second and --bytes-per-second must not be negative")
@@ -134,6 +139,8 @@ func (v *verifier) validateFlags(ctx context.Context) error {
 		return errors.New("--timeout must be positive")
 	case v.yes && !v.repair:
 		return errors.New("--yes requires --repair")
+	case o.DeleteExtra && (!v.repair || len(args) < 2):
+		return errors.New("--delete-extra requires --repair and at least one table")
 	case v.repair && !v.yes && !v.answers.available(ctx):
 		return errors.New("--repair needs a confirmation, but standard input is empty and not a terminal; pass --yes")
 	}
@@ -142,7 +149,7 @@ func (v *verifier) validateFlags(ctx context.Context) error {
 
 // verifyAll verifies the connectors in turn. A connector's failure does not stop the others.
 func (v *verifier) verifyAll(ctx context.Context, args []string) error {
-	if err := v.validateFlags(ctx); err != nil {
+	if err := v.validateFlags(ctx, args); err != nil {
 		return err
 	}
 	finder, err := v.newFinder(v.cmd)

@@ -28,12 +28,16 @@ func (v *verifier) confirmRepair(ctx context.Context, report *verify.Report) (bo
 	}
 	v.cmd.PrintErrf("\nConnector %s will reread %s. It republishes those that have a row, and deletes those that have none.\n",
 		event.Printable(report.Connector), humanize.Plural(countRepairable(report), "key"))
+	keep := "do not name the table"
+	if v.options.DeleteExtra {
+		keep = "use --marked instead of --delete-extra"
+	}
 	for _, r := range report.Results {
-		if r.Omitted > 0 {
-			v.cmd.PrintErrf("For topic %s, this includes %s that the configuration may have omitted on purpose.\n", event.Printable(r.Topic), humanize.Plural(int(r.Omitted), "row"))
+		if r.Repairable > 0 {
+			v.cmd.PrintErrf("  %s: %s; the topic has %s\n", event.Printable(r.Topic), humanize.Plan(r.Plan), humanize.Plural(int(r.LiveKeys()), "key"))
 		}
-		if r.RetainedDeletes > 0 {
-			v.cmd.PrintErrf("For topic %s, this deletes %s despite cdcd.repair.exclude.list. To keep such keys, do not name the table.\n", event.Printable(r.Topic), humanize.Plural(int(r.RetainedDeletes), "key"))
+		if n := r.Released(); n > 0 {
+			v.cmd.PrintErrf("    This deletes %s that the configuration retains. To keep such keys, %s.\n", humanize.Plural(int(n), "key"), keep)
 		}
 	}
 	if !v.yes {

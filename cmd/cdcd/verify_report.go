@@ -92,6 +92,9 @@ func formatVerifyReport(report *verify.Report, suggestRepair bool) string {
 		if r.Unlisted > 0 {
 			lines = append(lines, "    "+humanize.Count(r.Unlisted)+" not shown; see --max-findings")
 		}
+		if r.Uncompared != "" {
+			lines = append(lines, "    the rows were not compared: "+r.Uncompared)
+		}
 		if r.RepairRefused != "" && r.Counts.Total() > 0 {
 			lines = append(lines, "    cannot repair every key: "+r.RepairRefused)
 		}
@@ -175,6 +178,9 @@ func summarizeResult(r *verify.Result) string {
 	add(r.Counts.Outdated, verify.Outdated)
 	add(r.Counts.Unknown-r.Retained, verify.Unknown)
 	summary := cmp.Or(strings.Join(counts, ", "), "equal")
+	if r.Uncompared != "" && counts == nil {
+		summary = "no extra keys"
+	}
 	if r.Partial { // the counts may include the repaired keys
 		summary += partial
 	} else if r.Repaired > 0 {

@@ -15,8 +15,12 @@ const (
 // parseRepair reads the options for verifications in the daemon.
 func (p *parser) parseRepair(c *Config) repair.Policy {
 	policy := repair.Policy{Auto: p.v.Choice(repairModeProperty) == "auto", Interval: p.v.Duration(verifyIntervalProperty)}
-	limit := cmp.Or(strings.TrimSpace(p.v.Text("cdcd.repair.max.deletes")), repair.DefaultDeleteLimit)
-	policy.MaxDeletes, _ = repair.ParseDeleteLimit(limit) // the property's check reports an error
+	parseLimit := func(name string) repair.Limit {
+		limit, _ := repair.ParseLimit(cmp.Or(strings.TrimSpace(p.v.Text(name)), repair.DefaultLimit)) // the property's check reports an error
+		return limit
+	}
+	policy.MaxDeletes, policy.MaxWrites = parseLimit("cdcd.repair.max.deletes"), parseLimit("cdcd.repair.max.writes")
+	policy.AllowsExplained = p.v.Choice("cdcd.repair.explained.deletes") == "allow"
 	check := func(name string, enabled bool) {
 		switch {
 		case !enabled:

@@ -112,8 +112,8 @@ func atLeast(low int64) func(string) error {
 	}
 }
 
-func checkDeleteLimit(value string) error {
-	_, err := repair.ParseDeleteLimit(value)
+func checkRepairLimit(value string) error {
+	_, err := repair.ParseLimit(value)
 	return err
 }
 

@@ -126,12 +126,16 @@ func repairRows() []Definition {
 	return []Definition{
 		supported("cdcd.repair.mode", Choice, "manual").withChoices("manual", "auto").since(4).
 			doc("`auto` [verifies and repairs](../guides/auto-repair.md) the topics that may differ from their tables. `manual` only marks them, and leaves the repair to you."),
-		supported("cdcd.repair.max.deletes", Text, repair.DefaultDeleteLimit).since(4).checked(checkDeleteLimit).
+		supported("cdcd.repair.max.deletes", Text, repair.DefaultLimit).since(4).checked(checkRepairLimit).
 			doc("The keys that the daemon's repairs may delete from a topic in 24 hours [without approval](../guides/auto-repair.md#approve-a-repair): a number, or a whole percentage of its live keys, which allows at least 10 unless it is 0%."),
+		supported("cdcd.repair.max.writes", Text, repair.DefaultLimit).since(5).checked(checkRepairLimit).
+			doc("Like `cdcd.repair.max.deletes`, for the rows that they may publish although no [mark](../guides/marks.md) explains their difference."),
+		supported("cdcd.repair.explained.deletes", Choice, "limit").withChoices("limit", "allow").since(5).
+			doc("`allow` exempts the keys that a `TRUNCATE` has removed from `cdcd.repair.max.deletes`, so that their deletes need no approval."),
 		supported("cdcd.verify.interval.ms", Millis, "0").since(4).checked(checkVerifyInterval).
 			doc("[Verifies each topic](../guides/auto-repair.md#verify-on-a-schedule) once in this interval, from a second to a year; 0 disables the schedule."),
 		supported("cdcd.repair.exclude.list", Patterns, "").since(4).
-			doc("Tables whose topics are meant to keep removed rows. Rows that DDL or a cascade removes set no [mark](../guides/marks.md). A repair corrects their values, but deletes their keys only if you name the table in `cdcd verify --repair`, without `--marked`."),
+			doc("Tables whose topics are meant to keep removed rows. Rows that DDL or a cascade removes set no [mark](../guides/marks.md). A repair corrects their values, but deletes their keys only with `cdcd verify --repair --delete-extra`, or if you name the table without `--marked`."),
 		supported("cdcd.helper.tables", Choice, "auto").withChoices("auto", "exclude").since(5).
 			doc("The copies that [online schema changes](../guides/hiding.md#online-schema-changes) make of a table. `exclude` does not publish them. `auto` publishes them only if the original is published and the connector hides nothing. A literal name in `table.include.list` is always published."),
 		supported("cdcd.source.logs.cascades", Bool, "false").since(4).

@@ -9,8 +9,12 @@ type Cause struct {
 	Tables   []schema.ID
 	Outputs  []Output
 	Position string // defaults to the connector's last commit
-	// KeyChanged means that the topics keep records with outdated keys.
+	// KeyChanged means that the topics may keep records with outdated keys.
 	KeyChanged bool
+	// Rekeys means that the keys have other bytes or partitions, which no repair can move. It implies KeyChanged.
+	Rekeys bool
+	// Omits means that an operator has chosen not to publish the remaining rows.
+	Omits bool
 	// Truncates means that TRUNCATE TABLE has emptied the tables.
 	Truncates bool
 	// Recurs is set if rows cause it. A repetition is then written within writeInterval, instead of

@@ -1,27 +1,80 @@
 package mark
 
 import (
+	"cmp"
 	"slices"
 
 	"cdcd/internal/base/message"
 )
 
-// The values of [Mark.Unverifiable] that restrict snapshots, in order of precedence. They are stored.
+// The values of [Mark.Unverifiable] that affect a mark's command, in order of precedence. They are stored.
 const (
-	Outbox     = "the table is an outbox"
-	NoStream   = "snapshot.mode does not stream changes"
-	Overridden = "the table has a select override"
-	Keyless    = "the table has no key"
+	UnknownDefinition = "the table's definition is unknown"
+	Outbox            = "the table is an outbox"
+	NoStream          = "snapshot.mode does not stream changes"
+	Overridden        = "the table has a select override"
+	Keyless           = "the table has no key"
 )
 
-// FixCommand returns the shell command that repairs the output or, if none can, dismisses the mark.
+// Remedy is a way to end a mark. The values are stored.
+type Remedy string
+
+// The remedies.
+const (
+	ByRepair    Remedy = "repair"       // cdcd verify --marked --repair
+	ByDeletes   Remedy = "delete-extra" // cdcd verify --repair --delete-extra
+	ByRebuild   Remedy = "rebuild"      // deleting the topic, and then a repair
+	ByRestart   Remedy = "restart"      // a restart that reads the table's definition, and then a repair
+	BySnapshot  Remedy = "snapshot"
+	ByDismissal Remedy = "dismissal"
+)
+
+// Obstacle is the reason why an ordinary repair cannot end a mark. Storing one needs level 5.
+type Obstacle struct {
+	Reason string `json:"reason"`
+	// Remedy is ByDeletes, ByRebuild, ByDismissal, or "" for a snapshot if that can end the mark.
+	Remedy Remedy `json:"remedy,omitempty"`
+}
+
+// NeedsRebuild returns the obstacle of a topic whose records only a rebuild removes. An irreplaceable
+// topic has other records that no repair can restore.
+func NeedsRebuild(reason string, irreplaceable bool) Obstacle {
+	if irreplaceable {
+		return Obstacle{reason + ", and a rebuild would lose records, so move the consumers to a new topic", ByDismissal}
+	}
+	return Obstacle{reason, ByRebuild}
+}
+
+// Remedy returns the way to end m. A snapshot of an outbox would repeat its events, and that of a signal
+// ignores an override.
+func (m Mark) Remedy() Remedy {
+	switch {
+	case m.Unverifiable == UnknownDefinition:
+		return ByRestart
+	case m.Unverifiable == "" && m.Obstacle == Obstacle{}:
+		return ByRepair
+	case m.Obstacle.Remedy == ByDeletes, m.Obstacle.Remedy != "" && m.Unverifiable == "":
+		return m.Obstacle.Remedy
+	case m.SnapshotRepairs() && m.Dropped.IsZero() && !slices.Contains([]string{Outbox, NoStream, Overridden}, m.Unverifiable):
+		return BySnapshot
+	}
+	return ByDismissal
+}
+
+// Refusal returns the reason why the remedy is not ByRepair.
+func (m Mark) Refusal() string { return cmp.Or(m.Unverifiable, m.Obstacle.Reason) }
+
+// FixCommand returns the shell command that ends the mark, after any [Mark.Steps].
 func (m Mark) FixCommand(connector string) string {
 	name, table := message.ShellWord(connector), m.Output.Table.String()
-	switch {
-	case m.Unverifiable == "":
+	switch m.Remedy() {
+	case ByRepair, ByRebuild, ByRestart:
 		return "cdcd verify " + name + " --marked --repair"
-	case m.IsRepairable():
+	case ByDeletes:
+		return "cdcd verify " + name + " " + message.ShellWord(table) + " --marked --repair --delete-extra"
+	case BySnapshot:
 		return message.SnapshotCommand(connector, m.Unverifiable == Keyless, table)
+	case ByDismissal:
 	}
 	command := "cdcd marks dismiss " + name + " --table " + message.ShellWord(table)
 	if m.Output.Contract != "" {
@@ -30,8 +83,25 @@ func (m Mark) FixCommand(connector string) string {
 	return command + " --reason " + string(m.Reason)
 }
 
-// IsRepairable reports whether a verification or a snapshot can clear the mark. A snapshot of an outbox
-// would repeat its events, and that of a signal ignores an override.
-func (m Mark) IsRepairable() bool {
-	return m.Unverifiable == "" || m.SnapshotRepairs() && m.Dropped.IsZero() && !slices.Contains([]string{Outbox, NoStream, Overridden}, m.Unverifiable)
+// Step is something that an operator must do before a mark's command.
+type Step struct {
+	Text    string `json:"text"`
+	Command string `json:"command,omitempty"` // "" if cdcd has none
+}
+
+// Steps returns the steps that precede [Mark.FixCommand].
+func (m Mark) Steps(connector string) []Step {
+	control := func(verb string) string { return "cdcd connectors " + verb + " " + message.ShellWord(connector) }
+	switch m.Remedy() {
+	case ByRestart:
+		return []Step{{"Restart the connector, so that it reads the definition", control("restart")}}
+	case ByRebuild:
+		return []Step{
+			{"Pause the connector, and let the consumers finish the topic", control("pause")},
+			{Text: "Delete topic " + m.Topic + " and the consumers' state"},
+			{"Resume the connector", control("resume")},
+		}
+	default:
+		return nil
+	}
 }

@@ -22,6 +22,10 @@ func TestUnproven_OutlastsDismissalAndRename(t *testing.T) {
 	if r.Trust(to, serial-1); serial == 0 || r.Unproven(to) != serial || r.Note(to.NoteName(VerifyNote)) != "record" {
 		t.Errorf("got the notes %v, want the serial %d", r.Notes(""), serial)
 	}
+	if r.Complete(to, serial-1); r.Omitted(to) != serial {
+		t.Errorf("got the notes %v, want the dismissal", r.Notes(""))
+	}
+	r.Complete(to, serial)
 	if r.Trust(to, serial); len(r.Notes("")) != 1 {
 		t.Errorf("got the notes %v, want only the record", r.Notes(""))
 	}
@@ -46,7 +50,7 @@ func TestUnproven_OutlastsDismissalBeforeStart(t *testing.T) {
 		g.crash()
 		g.expect("")
 		for table, want := range map[string]bool{"a": true, "late": true, "early": false} {
-			if got := g.Unproven(Output{Table: tableID(table)}) > 0; got != want || g.Note(allUnprovenNote) != "" {
+			if got := g.Unproven(Output{Table: tableID(table)}) > 0; got != want || g.Note(unprovenNote+allOutputs) != "" {
 				t.Errorf("%s: table %s is unproven: %t; notes: %v", name, table, got, g.Notes(""))
 			}
 		}

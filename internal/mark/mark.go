@@ -2,6 +2,7 @@ package mark
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"cdcd/schema"
@@ -79,10 +80,12 @@ type Mark struct {
 	Time     time.Time `json:"time"`
 	Serial   Serial    `json:"serial"`
 
-	KeyChanged bool `json:"keyChanged,omitempty"` // some cause has changed the record keys
+	KeyChanged bool `json:"keyChanged,omitempty"` // some cause may have changed the record keys
 	Truncated  bool `json:"truncated,omitempty"`  // the newest cause is TRUNCATE TABLE
 	// Unverifiable explains why cdcd verify cannot repair the output, or is "".
 	Unverifiable string `json:"unverifiable,omitempty"`
+	// Obstacle explains why an ordinary repair cannot end the mark, although the output may be verifiable.
+	Obstacle Obstacle `json:"obstacle,omitzero"`
 	// Topic is the output's topic after transforms. It is "" if that is unknown, or if Unverifiable is set.
 	Topic string `json:"topic,omitempty"`
 	// Dropped is the time since which no table has the name.
@@ -101,13 +104,18 @@ const HidingEdit = "an edit changed which values are hidden"
 // SnapshotRepairs reports whether a snapshot, which publishes no deletes, can clear the mark.
 func (m Mark) SnapshotRepairs() bool {
 	// A snapshot replaces neither the records of removed rows nor those without a key.
-	keepsHidden := m.Cause == HidingEdit && (m.Unverifiable == "" || m.Unverifiable == Keyless)
+	keepsHidden := m.Cause == HidingEdit && (m.Refusal() == "" || m.Obstacle.Remedy != "" || m.Unverifiable == Keyless)
 	return m.KeepsKeysValid() && !keepsHidden
 }
 
 // KeepsKeysValid reports whether the causes of m leave no key without a row.
 func (m Mark) KeepsKeysValid() bool {
 	return (m.Reason == Incomplete || m.Reason == Values) && !m.KeyChanged
+}
+
+// MayLackRows reports whether the causes of m can leave a row without any record.
+func (m Mark) MayLackRows() bool {
+	return m.KeyChanged || !slices.Contains([]Reason{Values, Removed, Cascade, Verify}, m.Reason)
 }
 
 // merge returns the mark that covers the causes of both m and other. m wins if their serials are equal.

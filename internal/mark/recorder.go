@@ -17,8 +17,7 @@ import (
 type Scope interface {
 	// Outputs returns the outputs of a table that can get a mark for a reason.
 	Outputs(t *schema.Table, reason Reason) []Output
-	// Unverifiable returns [Mark.Unverifiable].
-	Unverifiable(t *schema.Table, o Output) string
+	Traits(t *schema.Table, o Output) Traits
 	// Topic returns [Mark.Topic] for an output that can be verified.
 	Topic(t *schema.Table, o Output) string
 }
@@ -30,6 +29,8 @@ type Config struct {
 	Logger   *zap.Logger
 	Position func() string // returns the connector's position
 	Commit   func()        // makes an idle connector commit soon
+	// StoresObstacles reports whether the cluster's level allows [Mark.Obstacle]. It may be nil.
+	StoresObstacles func() bool
 }
 
 // Recorder sets and clears the marks of a running connector. It is safe for concurrent use. The methods
@@ -42,6 +43,7 @@ type Recorder struct {
 	tables   map[schema.ID]*schema.Table // nil between sessions; a dropped table has a nil value
 	repeated map[Key]bool                // the marks that had a cause since the last checkpoint
 	reads    map[schema.ID]int           // the zero ID counts the checkpoints
+	uses     map[string]*topicUse        // by topic; nil after a change of the tables
 }
 
 // NewRecorder returns a recorder without marks.
@@ -63,7 +65,10 @@ func (r *Recorder) Add(c Cause, text string) {
 	if c.Position == "" {
 		c.Position = r.cfg.Position()
 	}
-	m := Mark{Key: Key{Reason: c.Reason}, Cause: Clip(text), Position: Clip(c.Position), Time: time.Now().UTC(), KeyChanged: c.KeyChanged, Truncated: c.Truncates}
+	m := Mark{Key: Key{Reason: c.Reason}, Cause: Clip(text), Position: Clip(c.Position), Time: time.Now().UTC(), KeyChanged: c.KeyChanged || c.Rekeys, Truncated: c.Truncates}
+	if c.Rekeys {
+		m.Obstacle = NeedsRebuild("the record keys have changed", false)
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var marked []Output
@@ -78,6 +83,9 @@ func (r *Recorder) Add(c Cause, text string) {
 		} else if _, known := r.set.marks[m.Key]; known || r.isInScope(m.Key) {
 			marked = r.mark(marked, m, c.Recurs)
 		}
+	}
+	for i := 0; c.Omits && i < len(marked); i++ {
+		r.setGuard(omittedNote, marked[i], r.set.marks[Key{marked[i], c.Reason}])
 	}
 	r.logMarked(m, marked)
 }
@@ -118,7 +126,7 @@ func (r *Recorder) Repeat(c Cause, text string, position func() string) {
 	r.mu.Lock()
 	due := slices.ContainsFunc(c.Outputs, func(o Output) bool {
 		m, pending := r.puts[Key{o, c.Reason}]
-		return !pending || !r.repeated[m.Key] || m.Snapshot != ""
+		return !pending || !r.repeated[m.Key] || m.Snapshot != "" || c.KeyChanged && !m.KeyChanged
 	})
 	r.mu.Unlock()
 	if c.Recurs = true; due {
@@ -132,7 +140,8 @@ func (r *Recorder) mark(marked []Output, m Mark, recurs bool) []Output {
 	if old.Cause == HidingEdit {
 		m.Cause = HidingEdit
 	}
-	if recurs && known && r.repeated[m.Key] && old.Snapshot == "" {
+	m.Obstacle = cmp.Or(m.Obstacle, old.Obstacle)
+	if recurs && known && r.repeated[m.Key] && old.Snapshot == "" && (old.KeyChanged || !m.KeyChanged) {
 		m.Unverifiable, m.Topic, m.Dropped = old.Unverifiable, old.Topic, old.Dropped
 		r.put(m, false)
 		return marked
@@ -141,7 +150,7 @@ func (r *Recorder) mark(marked []Output, m Mark, recurs bool) []Output {
 		r.repeated[m.Key] = true
 	}
 	if r.put(r.describe(m), true); m.Reason == Source {
-		r.setUnproven(m.Output)
+		r.setGuard(unprovenNote, m.Output, r.set.marks[m.Key])
 	}
 	return append(marked, m.Output)
 }
@@ -183,13 +192,22 @@ func (r *Recorder) isInScope(key Key) bool {
 func (r *Recorder) describe(m Mark) Mark {
 	switch t, known := r.tables[m.Output.Table]; {
 	case !known: // the schema history may lack an added table
+		m.Obstacle = Obstacle{}
 	case t == nil:
-		m.Unverifiable, m.Topic, m.Dropped = "the table does not exist", "", cmp.Or(m.Dropped, time.Now().UTC())
+		m.Unverifiable, m.Obstacle, m.Topic, m.Dropped = "the table does not exist", Obstacle{}, "", cmp.Or(m.Dropped, time.Now().UTC())
 	default:
-		m.Unverifiable, m.Topic, m.Dropped = Clip(r.cfg.Scope.Unverifiable(t, m.Output)), "", time.Time{}
+		traits := r.cfg.Scope.Traits(t, m.Output)
+		if m.Unverifiable != "" { // its obstacle may have followed from that
+			m.Obstacle = Obstacle{}
+		}
+		m.Unverifiable, m.Topic, m.Dropped = Clip(traits.Unverifiable), "", time.Time{}
 		if m.Unverifiable == "" {
 			m.Topic = Clip(r.cfg.Scope.Topic(t, m.Output))
 		}
+		m.Obstacle = r.findObstacle(m, t, traits)
+	}
+	if r.cfg.StoresObstacles == nil || !r.cfg.StoresObstacles() {
+		m.Obstacle = Obstacle{}
 	}
 	return m
 }
@@ -199,7 +217,7 @@ func (r *Recorder) describe(m Mark) Mark {
 func (r *Recorder) SetTables(tables []*schema.Table, dropped map[schema.ID]schema.Version) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.tables = map[schema.ID]*schema.Table{}
+	r.tables, r.uses = map[schema.ID]*schema.Table{}, nil
 	for id := range dropped {
 		r.tables[id] = nil
 	}
@@ -209,7 +227,7 @@ func (r *Recorder) SetTables(tables []*schema.Table, dropped map[schema.ID]schem
 	listSince := func(v schema.Version) []schema.ID {
 		return slices.DeleteFunc(slices.Collect(maps.Keys(r.tables)), func(id schema.ID) bool { return r.tables[id] == nil && dropped[id] <= v })
 	}
-	r.divideUnproven(listSince)
+	r.divideGuards(listSince)
 	for _, m := range r.set.List() {
 		if m.Output.IsAll() {
 			r.markTables(nil, m, listSince(m.Schema))
@@ -248,7 +266,7 @@ func (r *Recorder) SetTable(id schema.ID, t *schema.Table) (before *schema.Table
 	if r.tables == nil {
 		return nil
 	}
-	before, r.tables[id] = r.tables[id], t
+	before, r.tables[id], r.uses = r.tables[id], t, nil
 	for _, m := range r.marksOf(id) {
 		r.refresh(m.Key)
 	}
@@ -314,6 +332,10 @@ func (r *Recorder) refresh(key Key) {
 func (r *Recorder) Tables() []*schema.Table {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	return r.listTables()
+}
+
+func (r *Recorder) listTables() []*schema.Table {
 	return slices.DeleteFunc(slices.Collect(maps.Values(r.tables)), func(t *schema.Table) bool { return t == nil })
 }
 
@@ -400,8 +422,12 @@ func (r *Recorder) Clear(ctx context.Context, selected Selector, by string) (cle
 		return nil, err
 	}
 	r.mu.Lock()
-	for _, d := range r.set.Select(selected) {
+	u := r.set.Remove(selected, by)
+	for _, d := range u.Delete {
 		cleared = append(cleared, d.Key)
+	}
+	for name, value := range u.Topics {
+		r.setTopic(name, value)
 	}
 	r.clear(by, cleared)
 	r.mu.Unlock()

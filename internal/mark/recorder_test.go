@@ -91,7 +91,7 @@ func (g *rig) Outputs(t *schema.Table, _ Reason) []Output {
 	return []Output{{Table: t.ID}}
 }
 
-func (*rig) Unverifiable(*schema.Table, Output) string { return "" }
+func (*rig) Traits(*schema.Table, Output) Traits { return Traits{} }
 
 func (*rig) Topic(*schema.Table, Output) string { return "" }
 

@@ -124,6 +124,21 @@ func (s *Set) Select(by Selector) (all []Deletion) {
 	return all
 }
 
+// Dismissal is the argument of [Set.Remove] and [Recorder.Clear] if an operator accepts the differences.
+const Dismissal = "dismissal"
+
+// Remove returns the update that removes the selected marks. by names the cause.
+func (s *Set) Remove(selected Selector, by string) Update {
+	u := Update{Delete: s.Select(selected), Topics: map[string]string{}}
+	for _, d := range u.Delete {
+		if m := s.marks[d.Key]; by == Dismissal && m.MayLackRows() {
+			name, value := encodeGuard(omittedNote, m.Output, m)
+			u.Topics[name] = value
+		}
+	}
+	return u
+}
+
 const (
 	// MaxEntries limits the marks, deletions and topics in one raft command.
 	MaxEntries = 128

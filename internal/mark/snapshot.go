@@ -74,6 +74,10 @@ func (r *Recorder) EndSnapshot(s Snapshot) (onDurable func()) {
 	return func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.clear("snapshot", slices.DeleteFunc(slices.Collect(maps.Keys(repaired)), func(key Key) bool { return r.set.marks[key].Serial != repaired[key] }))
+		maps.DeleteFunc(repaired, func(key Key, serial Serial) bool { return r.set.marks[key].Serial != serial })
+		for key, serial := range repaired {
+			r.liftGuard(omittedNote, key.Output, serial)
+		}
+		r.clear("snapshot", slices.Collect(maps.Keys(repaired)))
 	}
 }

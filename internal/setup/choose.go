@@ -163,6 +163,7 @@ func (p *plan) chooseRecovery() []setting {
 		backfill,
 		{"skipped.operations", "t", "A compacted topic rejects truncate events; a repair deletes the keys instead."},
 		{"cdcd.repair.mode", "auto", "Topics are repaired after DDL or a cascade changes rows. Large deletes need approval."},
+		{"cdcd.repair.explained.deletes", "allow", "After TRUNCATE, a repair deletes the topic's keys without approval."},
 		{"cdcd.dead.letter.topic", p.prefix() + "." + p.name + "-dead-letters", "An oversized row is reported here and in the status, and does not stop the connector."},
 		{"cdcd.helper.tables", "exclude", "The copies that gh-ost and pt-online-schema-change make of a table are not published."},
 		{"cdcd.transaction.oversize", "split", "A huge transaction is published in parts, and does not stop the connector."},

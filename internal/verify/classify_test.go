@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/decide"
+	"cdcd/internal/verify/rows"
 	"cdcd/internal/verify/topic"
 )
 
@@ -22,24 +24,49 @@ func TestClassify_Circumstances(t *testing.T) {
 	present := &row{}
 	vanished := observed(present, 0, live)
 	vanished.live = nil
+	live.raw = &topic.Record{Timestamp: 1000}
+	extra := func(change func(*observation)) *observation {
+		o := observed(nil, 0, live)
+		o.lookup = rows.Key{0}
+		change(o)
+		return o
+	}
+	deleted := extra(func(*observation) {})
+	differing := func(columns ...string) *observation {
+		o := observed(present, compare.Different, live)
+		for _, name := range columns {
+			o.result.Columns = append(o.result.Columns, compare.Difference{Column: name})
+		}
+		return o
+	}
 	for name, c := range map[string]struct {
-		facts      circumstances
-		o          *observation
-		outcome    Outcome
-		repairable bool
+		facts   circumstances
+		o       *observation
+		outcome Outcome
+		class   decide.Class
 	}{
-		"expired":                 {circumstances{expired: true}, observed(present, 0), Unknown, true},
-		"deleted, not expired":    {circumstances{expired: true}, observed(present, 0, tombstone), Missing, true},
-		"never snapshotted":       {circumstances{expired: true, missingUnknown: "x"}, observed(present, 0), Unknown, false},
-		"missing during snapshot": {circumstances{snapshotting: true}, observed(present, 0), Unknown, false},
-		"extra during snapshot":   {circumstances{snapshotting: true}, observed(nil, 0, live), Extra, true},
-		"deletes are dropped":     {circumstances{extraUnknown: "x"}, observed(nil, 0, live), Unknown, false},
-		"duplicate":               {circumstances{}, observed(present, 0, live, live), Duplicate, false},
-		"record has vanished":     {circumstances{}, vanished, Unknown, false},
-		"placeholder":             {circumstances{}, observed(present, compare.Unknown, live), Unknown, true},
+		"expired":                 {circumstances{expired: true}, observed(present, 0), Unknown, decide.Expired},
+		"deleted, not expired":    {circumstances{expired: true}, observed(present, 0, tombstone), Missing, decide.Missing},
+		"never snapshotted":       {circumstances{expired: true, missingUnknown: "x"}, observed(present, 0), Unknown, decide.Omitted},
+		"missing during snapshot": {circumstances{snapshotting: true}, observed(present, 0), Unknown, decide.Unsettled},
+		"extra during snapshot":   {circumstances{snapshotting: true}, deleted, Extra, decide.Extra},
+		"deletes are dropped":     {circumstances{extraUnknown: "x", retainsKeys: true}, deleted, Unknown, decide.Retained},
+		"anonymous tombstones":    {circumstances{extraUnknown: "x"}, deleted, Unknown, decide.Unattributed},
+		"no longer retained":      {circumstances{retainsKeys: true}, deleted, Extra, decide.Released},
+		"filter, no row":          {circumstances{filtered: true}, deleted, Extra, decide.Extra},
+		"filtered row":            {circumstances{filtered: true}, extra(func(o *observation) { o.filtered = true }), Unknown, decide.Retained},
+		"filter, unmapped key":    {circumstances{filtered: true}, extra(func(o *observation) { o.lookup = nil }), Unknown, decide.Unattributed},
+		"former key":              {circumstances{extraUnknown: "x", retainsKeys: true}, extra(func(o *observation) { o.formerKey = true }), Extra, decide.FormerKey},
+		"before a TRUNCATE":       {circumstances{truncatedTime: time.UnixMilli(1001)}, deleted, Extra, decide.Truncated},
+		"after a TRUNCATE":        {circumstances{truncatedTime: time.UnixMilli(1000)}, deleted, Extra, decide.Extra},
+		"foreign key":             {circumstances{cascaded: []string{"parent"}}, differing("parent"), Different, decide.Cascaded},
+		"foreign key and more":    {circumstances{cascaded: []string{"parent"}}, differing("parent", "note"), Different, decide.Different},
+		"duplicate":               {circumstances{}, observed(present, 0, live, live), Duplicate, decide.Duplicate},
+		"record has vanished":     {circumstances{}, vanished, Unknown, decide.Unsettled},
+		"placeholder":             {circumstances{}, observed(present, compare.Unknown, live), Unknown, decide.Incomparable},
 	} {
-		if got := c.facts.classify(c.o); got.outcome != c.outcome || got.repairable != c.repairable {
-			t.Errorf("%s: got %+v, want %s and repairable %v", name, got, c.outcome, c.repairable)
+		if got := c.facts.classify(c.o); got.outcome != c.outcome || got.class != c.class {
+			t.Errorf("%s: got %+v, want %s and class %d", name, got, c.outcome, c.class)
 		}
 	}
 }

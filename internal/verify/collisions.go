@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 
+	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/rows"
 )
 
@@ -25,10 +26,8 @@ func (c *collisions) addPair(a, b rows.Key) {
 	}
 }
 
-// addCollisions adds a finding if the topic cannot hold all rows. It refuses an unattended repair, which
-// could replace the record of one row with that of another.
+// addCollisions adds a finding if the topic cannot hold all rows.
 func (r *outputRun) addCollisions(ctx context.Context) error {
-	const reason = "a conversion gives several rows the same record key; check the connector's warnings about the key columns"
 	confirmed, seen := false, map[keyHash]rows.Key{}
 	if suspects := r.scanned.Collisions.Suspects; len(suspects) > 0 {
 		err := r.table.readKeys(ctx, suspects, func(found *row) error {
@@ -41,10 +40,8 @@ func (r *outputRun) addCollisions(ctx context.Context) error {
 		}
 	}
 	if confirmed {
-		r.addUnknown(reason)
+		r.addUnknown(decide.Collision)
 	}
-	if r.Unattended != nil && (confirmed || r.scanned.Collisions.InSnapshots && r.result.Repairable > 0) {
-		r.result.Repairable, r.result.RepairRefused = 0, reason
-	}
+	r.result.situation.Topic.Collides = confirmed || r.scanned.Collisions.InSnapshots
 	return nil
 }

@@ -19,8 +19,10 @@ type comparison struct {
 	topic topicReader
 	// barrier waits until the connector has committed all changes that earlier reads have seen.
 	barrier func(context.Context) error
-	meter   *meter
-	scanned scanState
+	// findExisting is [rows.Table.FindExisting], or nil unless a filter can drop rows.
+	findExisting func(context.Context, []rows.Key) ([]bool, error)
+	meter        *meter
+	scanned      scanState
 
 	path        string // the prefix of the checkpoints' file names
 	identity    string

@@ -94,7 +94,7 @@ func (m *model) verify(t *testing.T, path string, bufferBytes int) (map[int]Outc
 		if found[int(key[0])] != "" {
 			t.Errorf("key %d was reported twice", key[0])
 		}
-		found[int(key[0])] = circumstances{}.classify(o).outcome
+		found[int(key[0])] = new(circumstances).classify(o).outcome
 		return nil
 	})
 }

@@ -15,6 +15,6 @@
 // The scan and the candidates have checkpoints. They contain hashes, offsets and the rows' keys,
 // but no other values: the recheck reads a finding's row and record again to describe it.
 //
-// The decisions are in history.go, classify.go and evidence.go, and are pure. The stages reach the
-// servers through the interfaces in comparison.go, so a test can run them against a model.
+// The decisions are pure: history.go and classify.go judge one key, and package decide the output. The
+// stages reach the servers through the interfaces in comparison.go, so a test can run them against a model.
 package verify

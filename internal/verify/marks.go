@@ -16,7 +16,7 @@ import (
 // These limits keep a request below [repair.MaxBytes].
 const (
 	maxDifferences = 1000
-	maxSummaries   = 250
+	maxSummaries   = 100
 )
 
 // checkpoint describes the connector's marks before a scan.
@@ -68,23 +68,22 @@ func (c checkpoint) precedes(r *Result) mark.Serial {
 	if r.Skipped != "" {
 		return c.serial
 	}
-	return r.evidence.through
+	return r.through
 }
 
 // conclude returns the marks that the finished tasks set and clear.
 func (c checkpoint) conclude(finished []task) (differences []repair.Difference, clean []mark.Selector) {
 	for _, t := range finished {
-		e := t.result.evidence
-		if n := e.counts[difference]; n > 0 {
+		if n := t.result.countDifferences(); n > 0 {
 			differences = append(differences, repair.Difference{Output: t.markOutput(), Keys: n})
 		}
 		for _, m := range c.marks[t.outputID] {
 			if t.result.explainKept(m) != "" {
 				continue
 			}
-			i := slices.IndexFunc(clean, func(s mark.Selector) bool { return s.Reason == m.Reason && s.Through == e.through })
+			i := slices.IndexFunc(clean, func(s mark.Selector) bool { return s.Reason == m.Reason && s.Through == t.result.through })
 			if i < 0 {
-				i, clean = len(clean), append(clean, mark.Selector{Reason: m.Reason, Through: e.through})
+				i, clean = len(clean), append(clean, mark.Selector{Reason: m.Reason, Through: t.result.through})
 			}
 			clean[i].Outputs = append(clean[i].Outputs, m.Output)
 		}
@@ -142,9 +141,12 @@ func (v *verifier) sendMarks(ctx context.Context, differences []repair.Differenc
 func (v *verifier) sendSummaries(ctx context.Context) error {
 	for _, t := range v.tasks[:len(v.report.Results)] {
 		if t.outputID != (outputID{}) {
-			v.report.Verified = append(v.report.Verified, repair.Verified{
-				Summary: t.result.summarize(v.checkpoint.marks[t.outputID]), Output: t.markOutput(), Through: v.checkpoint.precedes(t.result),
-			})
+			marks := v.checkpoint.marks[t.outputID]
+			verified := repair.Verified{Summary: t.result.summarize(marks), Output: t.markOutput(), Through: v.checkpoint.precedes(t.result)}
+			if v.status.Protocol > 0 {
+				verified.Obstacles = t.result.findObstacles(marks)
+			}
+			v.report.Verified = append(v.report.Verified, verified)
 		}
 	}
 	for batch := range slices.Chunk(v.report.Verified, maxSummaries) {
@@ -174,10 +176,7 @@ func (v *verifier) reportRemaining(remaining []status.Mark) {
 		switch result := results[outputIDOf(m.Output)]; {
 		case len(v.Tables) > 0 && !slices.Contains(v.Tables, m.Output.Table.String()):
 		case m.Unverifiable != "":
-			v.reportMark(m.Key, m.Unverifiable+"; to clear it, run "+m.Fix)
-			if result != nil {
-				result.applyRefusal(m.Mark)
-			}
+			v.reportMark(m.Key, m.Unverifiable+"; to clear it, run "+listCommands(m))
 		case result != nil:
 			v.reportMark(m.Key, cmp.Or(result.explainKept(m.Mark), causeAfterScan))
 		case len(v.report.Results) == len(v.tasks):
@@ -186,11 +185,9 @@ func (v *verifier) reportRemaining(remaining []status.Mark) {
 	}
 }
 
-// applyRefusal makes the findings unrepairable if m refuses a repair. The comparison itself cannot
-// detect another connector in the topic.
-func (r *Result) applyRefusal(m mark.Mark) {
-	if m.Unverifiable != "" && r.Repairable > 0 {
-		r.Repairable, r.Omitted, r.RetainedDeletes = 0, 0, 0
-		r.RepairRefused = cmp.Or(r.RepairRefused, m.Unverifiable)
+func listCommands(m status.Mark) (text string) {
+	for _, s := range m.Steps {
+		text += s.Command + ", and then "
 	}
+	return text + m.Fix
 }

@@ -21,6 +21,8 @@ type observation struct {
 	hidden compare.Result // the hidden values in the live records; set for a finding without a row
 
 	truncated bool // a truncate follows that record
+	filtered  bool // row is nil, but the table has a row that a filter drops
+	formerKey bool // the live records' key has other fields; set for a finding without a row
 	hasValues bool // result contains the values of its columns
 }
 
@@ -59,7 +61,7 @@ func (c *comparison) observe(ctx context.Context, batch []*observation) error {
 	if len(keys) == 0 {
 		return nil
 	}
-	return c.table.readKeys(ctx, keys, func(r *row) error {
+	err := c.table.readKeys(ctx, keys, func(r *row) error {
 		if r.rejection != nil {
 			return nil
 		}
@@ -73,6 +75,32 @@ func (c *comparison) observe(ctx context.Context, batch []*observation) error {
 		}
 		return nil
 	})
+	if err != nil || c.findExisting == nil {
+		return err
+	}
+	return c.observeFiltered(ctx, batch)
+}
+
+// observeFiltered distinguishes the rows that a filter drops from those that do not exist.
+func (c *comparison) observeFiltered(ctx context.Context, batch []*observation) error {
+	var keys []rows.Key
+	var unpublished []*observation
+	for _, o := range batch {
+		if o.row != nil || len(o.live) == 0 {
+			continue
+		}
+		if key := c.table.lookupKey(ctx, o.live[0]); key != nil {
+			keys, unpublished = append(keys, key), append(unpublished, o)
+		}
+	}
+	if len(keys) == 0 {
+		return nil
+	}
+	exists, err := c.findExisting(ctx, keys)
+	for i := range exists {
+		unpublished[i].filtered = exists[i]
+	}
+	return wrapTableError(err)
 }
 
 func (c *comparison) observeRow(ctx context.Context, o *observation, r *row) (err error) {

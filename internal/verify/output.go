@@ -1,17 +1,15 @@
 package verify
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
-	"cdcd/internal/base/message"
 	"cdcd/internal/mark"
 	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/decide"
 )
 
 // sorterBytes is the buffer of each sorter. At most three are full at the same time.
@@ -28,7 +26,8 @@ type outputRun struct {
 	facts   *circumstances // nil until the first finding after each barrier
 	result  Result
 
-	undecodable bool // an extra key has a value that the connector does not write
+	// These fields are set if a key without a row, or one with a row, has a value that the connector does not write.
+	unreadableExtra, unreadableRow bool
 }
 
 // verifyOutput replaces the result if it succeeds. A later call rechecks the same candidates.
@@ -43,8 +42,8 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 		return err
 	}
 	edited := r.applyEditTime()
-	var slots string                                  // identifies the locator's results
-	if r.mayLackRows() && len(r.topic.info.End) > 0 { // each such cause can also hide a change of the keys
+	var slots string // identifies the locator's results
+	if slices.ContainsFunc(r.checkpoint.marks[r.id()], decide.MayStrandKeys) && len(r.topic.info.End) > 0 {
 		if r.table.locator, err = r.topic.newLocator(ctx, output); err != nil {
 			return err
 		}
@@ -59,14 +58,11 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 			return v.barrier(ctx)
 		},
 	}
-	flags := runFlags{marked: v.Marked, repair: v.Confirm != nil}
 	if u := v.Unattended; u != nil {
 		c.bufferBytes, c.quota, r.table.pace = unattendedSorterBytes, u.Quota, u.Pace
-		flags = runFlags{command: "cdcd verify " + message.ShellWord(v.Config.Name) + " " + message.ShellWord(result.Table)}
 	}
-	if output.RepairExcluded && (v.Unattended != nil || result.Named && flags == runFlags{}) {
-		// The suggested repair would delete the retained keys if it named the table.
-		flags.command = "cdcd verify " + message.ShellWord(v.Config.Name)
+	if output.Filtered {
+		c.findExisting = r.table.FindExisting
 	}
 	if v.Values {
 		c.maxValues = v.MaxFindings
@@ -79,23 +75,20 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	}
 	defer candidates.Close()
 	r.result = Result{
-		Table: result.Table, Topic: output.Topic, Named: result.Named, flags: flags,
+		Table: result.Table, Topic: output.Topic, Named: result.Named, Uncompared: output.Refusal, flags: v.newRunFlags(output, result),
 		Started: r.scanned.Table.Started, Resumed: r.scanned.resumed, Rows: r.scanned.Table.Rows, Records: r.scanned.Topic.Records,
-		evidence: evidence{through: min(r.scanned.Table.Serial, r.scanned.Topic.Serial), stranded: r.scanned.Stranded},
-	}
-	r.result.evidence.irreplaceable = output.RepairRefusal != "" || output.RetainsKeys
-	r.result.evidence.hiddenKey = r.topic.comparer.HiddenKeyColumn()
-	if output.RepairExcluded && output.RepairRefusal == "" && output.ExtraUnknown == "" {
-		r.result.evidence.deleteCommand = "cdcd verify " + message.ShellWord(v.Config.Name) + " " + message.ShellWord(result.Table) + " --repair"
+		through: min(r.scanned.Table.Serial, r.scanned.Topic.Serial),
 	}
 	if r.scanned.Stranded > 0 {
-		r.result.evidence.unlocated = r.table.locator.Err()
+		if r.result.unlocated = r.table.locator.Err(); r.result.unlocated == nil {
+			r.result.situation.Found[decide.Stranded] = r.scanned.Stranded
+		}
 	}
 	if err := c.recheck(ctx, candidates, r.scanned.Topic.Position, func(o *observation) error { return r.addFinding(ctx, o) }); err != nil {
 		return err
 	}
 	r.addKeyless()
-	for _, complete := range []func(context.Context) error{r.addDamagedLabels, r.addCollisions, r.assessEffect} {
+	for _, complete := range []func(context.Context) error{r.addDamagedLabels, r.addCollisions, r.decideRepair} {
 		if err := complete(ctx); err != nil {
 			return err
 		}
@@ -104,13 +97,11 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	return nil
 }
 
-func (r *outputRun) mayLackRows() bool {
-	return slices.ContainsFunc(r.checkpoint.marks[outputID{r.output.Table.ID, r.output.Name}], mayLackRows)
-}
+func (r *outputRun) id() outputID { return outputID{r.output.Table.ID, r.output.Name} }
 
 // applyEditTime passes the time of a [mark.HidingEdit] to the comparers, and returns it.
 func (r *outputRun) applyEditTime() time.Time {
-	for _, m := range r.checkpoint.marks[outputID{r.output.Table.ID, r.output.Name}] {
+	for _, m := range r.checkpoint.marks[r.id()] {
 		if m.Cause == mark.HidingEdit {
 			r.table.comparer.SetEditTime(m.Time)
 			r.topic.comparer.SetEditTime(m.Time)
@@ -127,8 +118,12 @@ func (r *outputRun) findHidden(ctx context.Context, o *observation) (err error) 
 			o.hidden, err = r.topic.comparer.FindHidden(ctx, last.raw)
 		}
 	}
-	if o.hidden.Outcome != compare.Equal || (o.row == nil && len(o.rowRecords()) < len(o.live)) {
-		r.result.evidence.revealing++
+	switch t := &r.result.situation.Topic; {
+	case o.hidden.Outcome == compare.Equal && (o.row != nil || len(o.rowRecords()) == len(o.live)):
+	case o.filtered:
+		t.HiddenFiltered++
+	default:
+		t.HiddenRemoved++
 	}
 	return err
 }
@@ -149,7 +144,7 @@ func (r *outputRun) addDamagedLabels(ctx context.Context) error {
 func (r *outputRun) addUnknown(reason string) {
 	r.result.Findings = append(r.result.Findings, Finding{Outcome: Unknown, Reason: reason})
 	r.result.Counts.Unknown++
-	r.result.evidence.counts[inconclusive]++
+	r.result.situation.Found[decide.Unsettled]++
 }
 
 // addKeyless adds a finding for each row that cannot be encoded, and one for all records without a key.
@@ -159,8 +154,8 @@ func (r *outputRun) addKeyless() {
 	r.result.Findings = append(r.result.Findings, table.Rejections[:listed]...)
 	r.result.Unlisted += table.Keyless - listed
 	r.result.Counts.Unknown += table.Keyless + topic.Keyless
-	r.result.evidence.counts[inconclusive] += table.Keyless
-	r.result.evidence.counts[unreadableKey] += topic.Keyless
+	r.result.situation.Found[decide.Unsettled] += table.Keyless
+	r.result.situation.Found[decide.Keyless] += topic.Keyless
 	if topic.Keyless > 0 {
 		reason := fmt.Sprintf("records whose key is null or cannot be decoded: %d", topic.Keyless)
 		r.result.Findings = append(r.result.Findings, Finding{Outcome: Unknown, Reason: reason, Records: []Location{topic.LastKeyless}})
@@ -168,6 +163,9 @@ func (r *outputRun) addKeyless() {
 }
 
 func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
+	if r.output.Refusal != "" && (o.row != nil || o.filtered) { // only the keys without a row are compared
+		return nil
+	}
 	if r.facts == nil {
 		if err := r.loadCircumstances(ctx); err != nil {
 			return err
@@ -176,36 +174,31 @@ func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
 	if err := r.findHidden(ctx, o); err != nil {
 		return err
 	}
+	o.formerKey = o.row == nil && len(o.live) > 0 && r.topic.comparer.HasFormerKey(ctx, o.live[0].raw)
 	v := r.facts.classify(o)
-	r.result.evidence.counts[v.weight]++
 	r.result.transient = r.result.transient || !o.confirmed() || r.facts.snapshotting
 	if r.countFinding(v) <= int64(r.MaxFindings) {
 		r.result.Findings = append(r.result.Findings, r.describeFinding(ctx, o, v))
 	} else {
 		r.result.Unlisted++
 	}
-	if !v.repairable {
+	if r.result.situation.Found[v.class]++; !decide.Writable.Has(v.class) {
 		return nil
 	}
 	// The row can be deleted before the repair, so a record is always sent with its own key.
 	key, targets := o.lookup, o.repairTargets()
 	if len(targets) > 0 {
 		key = r.table.lookupKey(ctx, targets[0])
+		r.noteTarget(targets[0], v.class)
 	}
-	if r.output.RepairRefusal != "" || key == nil {
-		r.result.RepairRefused = cmp.Or(r.output.RepairRefusal, r.table.unmappable)
+	if key == nil {
+		r.result.situation.Unaddressable[v.class]++
 		return nil
 	}
-	if v.weight == omittedRow {
-		r.result.Omitted++
-	}
-	if v.outcome == Extra {
-		r.countDelete(o.live[0])
-	}
-	if r.result.Repairable++; r.repairs == nil {
+	if r.repairs == nil {
 		return nil
 	}
-	return r.repairs.add(ctx, r.output, key, targets, v.outcome == Extra)
+	return r.repairs.add(ctx, r.output, key, targets, v.class)
 }
 
 // countFinding returns the number of findings like v so far. Retained keys count separately, so that
@@ -215,25 +208,24 @@ func (r *outputRun) countFinding(v verdict) int64 {
 	switch *count++; {
 	case v.outcome != Unknown:
 		return *count
-	case r.output.RepairExcluded && v.weight == retainedKey:
+	case r.output.RepairExcluded && v.class == decide.Retained:
 		r.result.Retained++
 		return r.result.Retained
 	}
 	return *count - r.result.Retained
 }
 
-func (r *outputRun) countDelete(last *record) {
-	if r.output.RepairExcluded {
-		r.result.RetainedDeletes++
+// noteTarget notes the age and the format of a record that a repair can replace.
+func (r *outputRun) noteTarget(last *record, class decide.Class) {
+	t := &r.result.situation.Topic
+	oldest, unreadable := &t.OldestOverwritten, &r.unreadableRow
+	if decide.Deletes.Has(class) {
+		oldest, unreadable = &t.OldestDeleted, &r.unreadableExtra
 	}
-	r.undecodable = r.undecodable || last.kind == compare.Unreadable && last.raw.Unresolved == ""
-	effect := &r.result.Effect
-	if written := time.UnixMilli(last.raw.Timestamp); effect.Deletes == 0 || written.Before(effect.Oldest) {
-		effect.Oldest = written
+	if written := time.UnixMilli(last.raw.Timestamp); oldest.IsZero() || written.Before(*oldest) {
+		*oldest = written
 	}
-	if effect.Deletes++; last.precedes(r.scanned.Truncated) {
-		effect.Truncated++
-	}
+	*unreadable = *unreadable || last.kind == compare.Unreadable && last.raw.Unresolved == ""
 }
 
 func (r *outputRun) describeFinding(ctx context.Context, o *observation, v verdict) Finding {
@@ -250,39 +242,4 @@ func (r *outputRun) describeFinding(ctx context.Context, o *observation, v verdi
 		f.Columns = append(f.Columns, Column{Name: d.Column, Table: d.Table, Topic: d.Topic})
 	}
 	return f
-}
-
-func (r *outputRun) loadCircumstances(ctx context.Context) error {
-	causes, err := r.table.ExtraKeyCauses(ctx)
-	if err != nil {
-		return tableError{err}
-	}
-	if err := r.topic.refreshInfo(ctx); err != nil {
-		return err
-	}
-	r.facts = &circumstances{
-		missingUnknown: r.output.MissingUnknown, extraUnknown: r.output.ExtraUnknown, expired: mayHaveExpired(r.topic.info),
-		retainsKeys: r.output.RetainsKeys, unattended: r.Unattended != nil,
-		repairsOmitted: r.Marked && r.mayLackRows(),
-		snapshotting:   r.status.IsSnapshotting(outputID{r.output.Table.ID, r.output.Name}.markOutput()),
-	}
-	if r.Unattended != nil {
-		r.facts.missingUnknown = cmp.Or(r.facts.missingUnknown, r.Unattended.MissingUnknown)
-	}
-	if r.output.RepairExcluded && !r.deletesRetainedKeys(&r.result) {
-		r.facts.extraUnknown = cmp.Or(r.facts.extraUnknown, "kept because of cdcd.repair.exclude.list; to delete the key, repair the table by name, without --marked")
-	}
-	if r.scanned.Truncated != nil || r.scanned.Table.Rows == 0 {
-		causes = append(causes, "TRUNCATE TABLE")
-	}
-	if r.scanned.Table.Keyless > 0 {
-		causes = append(causes, "a row that exists but cannot be encoded")
-	}
-	if len(causes) > 0 {
-		r.facts.extraCause = "likely cause: " + strings.Join(causes, ", or ")
-	}
-	if len(r.topic.info.End) == 0 {
-		r.facts.missingCause = "the topic does not exist"
-	}
-	return nil
 }

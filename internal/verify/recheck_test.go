@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/decide"
 )
 
 func newIdleModel() *model { return &model{random: rand.New(rand.NewPCG(1, 1)), commit: func() {}} }
@@ -104,10 +105,10 @@ func TestRecheck_RevealingDelete(t *testing.T) {
 		m.produce(first, next)
 		var got []byte
 		for _, o := range recheckAll(t, &comparison{table: m, topic: m, barrier: m.barrier}) {
-			v := circumstances{}.classify(o)
+			v := new(circumstances).classify(o)
 			got = fmt.Append(got, v.outcome)
 			for _, r := range o.repairTargets() {
-				if v.repairable {
+				if decide.Writable.Has(v.class) {
 					got = fmt.Append(got, " ", r.Partition)
 				}
 			}

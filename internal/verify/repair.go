@@ -10,6 +10,7 @@ import (
 
 	"cdcd/internal/health/humanize"
 	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/repair"
 	"cdcd/internal/verify/rows"
 )
@@ -33,8 +34,8 @@ func (v *verifier) repairAll(ctx context.Context, tasks []task) error {
 // repair, so that keys without a recheck cannot clear a mark.
 func (v *verifier) repairTask(ctx context.Context, t task) (err error) {
 	before := *t.result
-	queue := &repairQueue{send: v.sendRepair, limit: before.Repairable, unattended: v.Unattended != nil, deletes: before.Effect.Deletes}
-	queue.deletesRetained, queue.legacy = v.deletesRetainedKeys(t.result), v.checkpoint.marks == nil
+	queue := &repairQueue{send: v.sendRepair, decision: before.Decision, limit: before.Repairable, remaining: before.situation.Found}
+	queue.unattended, queue.deleteOnly, queue.legacy = v.Unattended != nil, v.DeleteExtra, v.checkpoint.marks == nil
 	defer func() {
 		if queue.written == 0 || err == nil && t.result.Skipped == "" {
 			return
@@ -65,11 +66,6 @@ func (v *verifier) repairTask(ctx context.Context, t task) (err error) {
 	return nil
 }
 
-// deletesRetainedKeys reports whether the user has overridden cdcd.repair.exclude.list for an output.
-func (v *verifier) deletesRetainedKeys(result *Result) bool {
-	return result.Named && v.Confirm != nil && !v.Marked && v.Unattended == nil
-}
-
 // sendRepair sends fewer keys after each failure, because the request may be too large for the
 // connector's timeout. The response lists the other keys for a retry.
 func (v *verifier) sendRepair(ctx context.Context, request repair.Request) (response repair.Response, err error) {
@@ -89,20 +85,20 @@ func (v *verifier) sendRepair(ctx context.Context, request repair.Request) (resp
 
 // repairQueue sends the findings of one output to the connector, in batches.
 type repairQueue struct {
-	send func(context.Context, repair.Request) (repair.Response, error)
+	send     func(context.Context, repair.Request) (repair.Response, error)
+	decision decide.Decision
 	// limit is the remaining number of confirmed findings. DDL after the confirmation could
 	// otherwise republish the whole table.
 	limit int64
-	// An unattended repair deletes only extra keys, and at most the confirmed number.
+	// An unattended repair writes at most the confirmed keys of each class, and deletes only extra ones.
 	unattended bool
-	deletes    int64
-	// deletesRetained overrides cdcd.repair.exclude.list.
-	deletesRetained bool
+	remaining  decide.Counts
+	deleteOnly bool // deletes ignore the configuration; see [repair.Request.DeleteOnly]
 	// legacy is true if the connector runs on release 0.3, which rejects [repair.Key.KeepsRecord].
 	legacy bool
 
 	// pending has a request for each list of columns. Missing rows are selected by the table's key,
-	// and the others by the columns of the record key. Repeated deletes are separate, because they are not counted.
+	// and the others by the columns of the record key. Keys with another limit are separate.
 	pending     []repair.Request
 	keys, bytes int
 
@@ -112,14 +108,14 @@ type repairQueue struct {
 }
 
 // add queues a key. The connector overwrites or deletes its live records.
-func (q *repairQueue) add(ctx context.Context, output *compare.Output, key rows.Key, live []*record, extra bool) error {
-	if extra {
-		q.deletes--
-	}
-	if q.limit--; q.limit < 0 || q.unattended && extra && q.deletes < 0 {
+func (q *repairQueue) add(ctx context.Context, output *compare.Output, key rows.Key, live []*record, class decide.Class) error {
+	if q.remaining[class]--; !q.decision.Selected.Has(class) || q.limit == 0 || q.unattended && q.remaining[class] < 0 {
 		return nil
 	}
-	request := repair.Request{Table: output.Table.ID, Version: output.Table.Version, Topic: output.Topic}
+	q.limit--
+	extra := decide.Deletes.Has(class)
+	request := repair.Request{Table: output.Table.ID, Version: output.Table.Version, Topic: output.Topic, DeleteOnly: q.deleteOnly && extra}
+	request.LimitedDeletes, request.LimitedWrites = q.decision.Limited.Has(class) && extra, q.decision.Limited.Has(class) && !extra
 	columns, tuples := key.Values()
 	for _, i := range columns {
 		request.Columns = append(request.Columns, output.Table.Columns[i].Name)
@@ -127,13 +123,12 @@ func (q *repairQueue) add(ctx context.Context, output *compare.Output, key rows.
 	if len(live) == 0 {
 		return q.addKey(ctx, request, repair.Key{Tuples: tuples})
 	}
-	// The row may be purged before the connector rereads it. The repair's delete has placeholder
-	// values, so it could pass a filter that dropped the real one.
-	keeps := q.unattended && !extra || output.RepairExcluded && !q.deletesRetained || output.ExtraUnknown != "" && !q.legacy
+	// The row may be purged before the connector rereads it. The repair's delete could then pass a
+	// filter that dropped the real one.
+	keeps := !extra && (q.unattended || output.RepairExcluded || (output.ExtraUnknown != "" || output.Filtered) && !q.legacy)
 	for _, r := range live {
-		deleted := r.kind == compare.Revealing
 		record := &repair.Record{Key: r.raw.Key, Partition: r.Partition}
-		if err := q.addKey(ctx, request, repair.Key{Tuples: tuples, Record: record, KeepsRecord: keeps && !deleted, Deleted: deleted}); err != nil {
+		if err := q.addKey(ctx, request, repair.Key{Tuples: tuples, Record: record, KeepsRecord: keeps && r.kind != compare.Revealing}); err != nil {
 			return err
 		}
 	}
@@ -151,7 +146,7 @@ func (q *repairQueue) addKey(ctx context.Context, request repair.Request, key re
 		}
 	}
 	i := slices.IndexFunc(q.pending, func(r repair.Request) bool {
-		return slices.Equal(r.Columns, request.Columns) && r.Keys[0].Deleted == key.Deleted
+		return slices.Equal(r.Columns, request.Columns) && r.DeleteOnly == request.DeleteOnly && r.LimitedDeletes == request.LimitedDeletes && r.LimitedWrites == request.LimitedWrites
 	})
 	if i < 0 {
 		i, q.pending = len(q.pending), append(q.pending, request)

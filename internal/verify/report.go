@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cdcd/internal/mark"
+	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/repair"
 )
 
@@ -70,6 +71,8 @@ type Result struct {
 	Skipped string `json:"skipped,omitempty"`
 	// Ignored marks a skipped output that does not affect the exit code, such as an outbox.
 	Ignored bool `json:"ignored,omitempty"`
+	// Uncompared is the reason why only the keys without a row were compared.
+	Uncompared string `json:"uncompared,omitempty"`
 	// Named is true if the table is in Options.Tables.
 	Named bool `json:"-"`
 	// Started is the time of the first read. The result may omit differences that arose later.
@@ -92,24 +95,41 @@ type Result struct {
 	Partial bool `json:"partial,omitempty"`
 	// RepairRefused is the reason why the findings cannot be repaired.
 	RepairRefused string `json:"repair_refused,omitempty"`
-	// Omitted counts the repairable rows that the configuration may have omitted on purpose.
-	Omitted int64 `json:"-"`
-	// RetainedDeletes counts the keys that a repair deletes despite cdcd.repair.exclude.list.
-	RetainedDeletes int64 `json:"-"`
+	// Plan divides Repairable.
+	Plan repair.Plan `json:"plan,omitzero"`
+	// Decision is that about the repair of the findings.
+	Decision decide.Decision `json:"-"`
 
-	// Effect is set only by an unattended run.
-	Effect Effect `json:"-"`
-
-	evidence  evidence
+	situation decide.Situation
+	through   mark.Serial // the checkpoint that precedes the scan
+	unlocated error       // the reason why the stranded rows could not be counted
+	intended  bool        // the configuration may explain any difference
 	flags     runFlags
 	transient bool // a finding depends on the timing of this run
 }
 
+// LiveKeys returns the number of keys in the topic.
+func (r *Result) LiveKeys() int64 { return r.situation.Topic.LiveKeys }
+
+// Released returns the number of keys that a repair deletes although the configuration retains them.
+func (r *Result) Released() int64 { return min(r.situation.Found[decide.Released], r.Plan.Deletes) }
+
+// countDifferences returns the number of keys that are known to differ. Expired and outdated records do not count.
+func (r *Result) countDifferences() int64 {
+	if r.intended {
+		return 0
+	}
+	return r.Counts.Missing + r.Counts.Extra + r.Counts.Different + r.Counts.Duplicate - r.situation.Found[decide.Released]
+}
+
+// HasDifferences reports whether a key is known to differ.
+func (r *Result) HasDifferences() bool { return r.countDifferences() > 0 }
+
 // summarize returns the summary of an output that had the given marks.
 func (r *Result) summarize(marks []mark.Mark) repair.Summary {
-	s := repair.Summary{Verdict: repair.Equal, Rows: r.Rows, Differences: r.evidence.counts[difference] + r.Counts.Outdated, Repaired: r.Repaired}
-	s.Absent = r.evidence.counts[expiredRow] + r.evidence.counts[omittedRow]
-	s.Retained = r.evidence.counts[retainedKey] + r.evidence.counts[filteredKey]
+	found := &r.situation.Found
+	s := repair.Summary{Verdict: repair.Equal, Rows: r.Rows, Differences: r.countDifferences() + r.Counts.Outdated, Repaired: r.Repaired}
+	s.Absent, s.Retained = found.Sum(decide.Absent), found.Sum(decide.SetOf(decide.Retained, decide.Released, decide.Unattributed))
 	var kept string
 	for _, m := range marks {
 		if reason := r.explainKept(m); reason != causeAfterScan {
@@ -117,11 +137,11 @@ func (r *Result) summarize(marks []mark.Mark) repair.Summary {
 		}
 	}
 	switch {
-	case r.Skipped != "":
+	case r.Skipped != "" || r.Uncompared != "":
 		s.Verdict = repair.Skipped
 	case r.HasDifferences():
 		s.Verdict = repair.Different
-	case r.evidence.counts[inconclusive] > r.Counts.Outdated:
+	case found.Sum(decide.SetOf(decide.Unsettled, decide.Incomparable)) > 0, r.intended && found.Sum(decide.Differences) > 0:
 		s.Verdict = repair.Unknown
 	case r.Counts.Outdated > 0:
 		s.Verdict = repair.Outdated
@@ -130,7 +150,12 @@ func (r *Result) summarize(marks []mark.Mark) repair.Summary {
 	case r.Repaired > 0:
 		s.Verdict = repair.Repaired
 	}
-	s.Reason = mark.Clip(strings.Trim(cmp.Or(r.Skipped, r.RepairRefused)+"; "+kept, "; "))
+	if s.Reason = cmp.Or(r.Skipped, r.Uncompared, r.RepairRefused); strings.HasPrefix(kept, s.Reason) || strings.HasPrefix(s.Reason, kept) {
+		s.Reason = max(s.Reason, kept)
+	} else {
+		s.Reason += "; " + kept
+	}
+	s.Reason = mark.Clip(s.Reason)
 	return s
 }
 

@@ -99,11 +99,6 @@ func (v *verifier) run(ctx context.Context) error {
 	if v.Confirm == nil {
 		return nil
 	}
-	for _, t := range v.tasks {
-		for _, m := range v.checkpoint.marks[t.outputID] {
-			t.result.applyRefusal(m)
-		}
-	}
 	repairable := slices.DeleteFunc(slices.Clone(v.tasks), func(t task) bool { return t.result.Repairable == 0 })
 	if len(repairable) == 0 {
 		return nil
@@ -166,7 +161,7 @@ func (v *verifier) runTask(ctx context.Context, t task, repairs *repairQueue) er
 			t.result.transient = true // creating it again sets no mark
 			return nil
 		}
-		if output.Refusal != "" {
+		if output.Refusal != "" && (!v.DeleteExtra || !output.CanDelete) {
 			t.result.Skipped, t.result.Ignored = output.Refusal, output.Eventful
 			return nil
 		}
@@ -198,6 +193,9 @@ func (v *verifier) connect(ctx context.Context) error {
 	v.disconnect()
 	if err := v.takeCheckpoint(ctx); err != nil {
 		return err
+	}
+	if v.DeleteExtra && v.status.Protocol == 0 {
+		return errors.New("--delete-extra needs a connector that runs on cdcd 0.5; upgrade its node")
 	}
 	v.workKey = cmp.Or(v.workKey, v.status.WorkKey)
 	outputs, err := v.loadOutputs(ctx)

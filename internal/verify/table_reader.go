@@ -45,8 +45,7 @@ func openTable(db *rows.DB, output *compare.Output, wholeFloats bool) (*database
 	}
 	t := &databaseTable{
 		Table: table, output: output, lookupColumns: output.Table.Key, pace: func(context.Context) error { return nil },
-		unmappable: "a record key cannot be mapped to column values, as with a zero date; " +
-			"republish the rows with cdcd snapshot or, if the table's key has changed, rebuild the topic (see docs/guides/marks.md)",
+		unmappable: "a record key cannot be mapped to column values",
 	}
 	var keyColumns []int
 	for _, field := range output.Key {

@@ -2,13 +2,11 @@ package verify
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 	"slices"
 	"time"
 
 	"cdcd/internal/mark"
-	"cdcd/internal/verify/rows"
+	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/spill"
 )
 
@@ -16,60 +14,28 @@ import (
 // the garbage collector run sooner.
 const unattendedSorterBytes = 6 << 20
 
-// Unattended configures a run whose findings no operator sees. Its repair publishes no row that may have
-// expired or been omitted, deletes no key that is meant to outlive its row, and deletes no more keys than
-// it has confirmed. It is refused if the records show another writer.
+// Unattended configures a run whose findings no operator sees.
 type Unattended struct {
 	Output mark.Output // the only one to verify
-	// MissingUnknown applies if the current configuration has no [compare.Output.MissingUnknown].
-	MissingUnknown string
-	Cache          *OutputCache
-	Quota          *spill.Quota
+	All    bool        // see [decide.Request]
+	Cache  *OutputCache
+	Quota  *spill.Quota
 	// Pace is called before each query. It blocks to give the stream priority.
 	Pace func(context.Context) error
 	// ProducerID returns the ID with which the connector currently writes to Kafka.
 	ProducerID func() int64
+	// Marks and Guards return the current facts, which may be newer than the scan.
+	Marks  func() []mark.Mark
+	Guards func(topic string) decide.Guards
 }
 
-// Effect describes the repair of an unattended run.
-type Effect struct {
-	Deletes  int64 // the part of Result.Repairable that are extra keys
-	LiveKeys int64 // in the topic
-	// TableEmpty is set if there are deletes, and the table has no row now.
-	TableEmpty bool
-	// Truncated counts the deletes whose records precede a truncate record.
-	Truncated int64
-	// Oldest is the earliest timestamp of the records to delete.
-	Oldest    time.Time
-	Anonymous bool // see [compare.Output]
+// NeedsNoRepair reports whether a conclusive comparison has found nothing to write.
+func (r *Result) NeedsNoRepair() bool {
+	return r.Skipped == "" && !r.transient && r.Decision.Action == decide.Run && r.Repairable == 0
 }
 
 // IsTransient reports whether another run may succeed without a new cause or an operator.
 func (r *Result) IsTransient() bool { return r.transient }
-
-// HasDifferences reports whether a key is known to differ. Expired and outdated records do not count.
-func (r *Result) HasDifferences() bool { return r.evidence.counts[difference] > 0 }
-
-// assessEffect completes the result before the confirmation.
-func (r *outputRun) assessEffect(ctx context.Context) error {
-	if r.Unattended == nil || r.result.Repairable == 0 {
-		return nil
-	}
-	if r.undecodable || r.scanned.Topic.Writers.showsOther(r.Unattended.ProducerID(), time.Now()) {
-		r.result.Repairable, r.result.RepairRefused = 0, "the records show that another producer writes to topic "+r.output.Topic+"; if it no longer does, "+r.result.flags.adviseRun(runFlags{repair: true})
-		return nil
-	}
-	r.result.Effect.Anonymous = r.output.Anonymous
-	if r.result.Effect.LiveKeys = r.scanned.LiveKeys; r.result.Effect.Deletes == 0 {
-		return nil
-	}
-	// The scan's count does not suffice, because it may have resumed.
-	_, err := r.table.ReadRange(ctx, nil, func(*rows.Batch) error { return fs.SkipAll })
-	if r.result.Effect.TableEmpty = err == nil; errors.Is(err, fs.SkipAll) {
-		return nil
-	}
-	return wrapTableError(err)
-}
 
 const (
 	maxProducers = 8                  // the length of a partition's remembered sequence

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/repair"
 	"cdcd/internal/verify/topic"
 	"cdcd/schema"
@@ -42,14 +43,15 @@ func TestWriters(t *testing.T) {
 
 func TestRepairQueue_UnattendedDeletesOnlyConfirmedKeys(t *testing.T) {
 	var keeps []bool
-	q := &repairQueue{limit: 3, unattended: true, deletes: 1, send: func(_ context.Context, r repair.Request) (repair.Response, error) {
+	confirmed := decide.Counts{decide.Extra: 1, decide.Different: 1, decide.Outdated: 1}
+	q := &repairQueue{decision: decide.Decision{Selected: decide.SetOf(decide.Extra, decide.Different)}, limit: 3, unattended: true, remaining: confirmed, send: func(_ context.Context, r repair.Request) (repair.Response, error) {
 		for _, k := range r.Keys {
 			keeps = append(keeps, k.KeepsRecord)
 		}
 		return repair.Response{}, nil
 	}}
-	for _, extra := range []bool{true, true, false} {
-		check(t, q.add(t.Context(), &compare.Output{Table: &schema.Table{}}, nil, []*record{{raw: &topic.Record{}}}, extra))
+	for _, class := range []decide.Class{decide.Extra, decide.Extra, decide.Outdated, decide.Different} {
+		check(t, q.add(t.Context(), &compare.Output{Table: &schema.Table{}}, nil, []*record{{raw: &topic.Record{}}}, class))
 	}
 	if check(t, q.flush(t.Context())); !slices.Equal(keeps, []bool{false, true}) {
 		t.Errorf("got KeepsRecord %v", keeps)
@@ -59,26 +61,25 @@ func TestRepairQueue_UnattendedDeletesOnlyConfirmedKeys(t *testing.T) {
 func TestRepairQueue_SendsKeepsRecordOnlyForRetainedKeys(t *testing.T) {
 	excluded := compare.Output{RetainsKeys: true, RepairExcluded: true}
 	dropsDeletes := compare.Output{RetainsKeys: true, ExtraUnknown: "no deletes"}
-	f := func(name string, output compare.Output, q repairQueue, want bool) {
+	f := func(name string, output compare.Output, q repairQueue, class decide.Class, want bool) {
 		t.Helper()
-		output.Table, q.limit = &schema.Table{}, 1
-		check(t, q.add(t.Context(), &output, nil, []*record{{raw: &topic.Record{}}}, false))
+		output.Table, q.limit, q.decision.Selected = &schema.Table{}, 1, decide.Writable
+		check(t, q.add(t.Context(), &output, nil, []*record{{raw: &topic.Record{}}}, class))
 		body, err := json.Marshal(q.pending[0])
 		if check(t, err); bytes.Contains(body, []byte("keepsRecord")) != want {
 			t.Errorf("%s: got %s", name, body)
 		}
 	}
-	f("default", compare.Output{}, repairQueue{}, false)
-	f("excluded", excluded, repairQueue{}, true)
-	f("excluded and named", excluded, repairQueue{deletesRetained: true}, false)
-	f("drops deletes", dropsDeletes, repairQueue{}, true)
-	f("drops deletes and named", dropsDeletes, repairQueue{deletesRetained: true}, true)
-	f("drops deletes on 0.3", dropsDeletes, repairQueue{legacy: true}, false)
+	f("default", compare.Output{}, repairQueue{}, decide.Different, false)
+	f("excluded", excluded, repairQueue{}, decide.Different, true)
+	f("excluded and named", excluded, repairQueue{}, decide.Released, false)
+	f("drops deletes", dropsDeletes, repairQueue{}, decide.Different, true)
+	f("drops deletes on 0.3", dropsDeletes, repairQueue{legacy: true}, decide.Different, false)
 }
 
 func TestCountFinding_RetainedKeysDoNotDisplaceOthers(t *testing.T) {
 	r := &outputRun{output: &compare.Output{RepairExcluded: true}}
-	retained, unknown := verdict{outcome: Unknown, weight: retainedKey}, verdict{outcome: Unknown, weight: inconclusive}
+	retained, unknown := verdict{outcome: Unknown, class: decide.Retained}, verdict{outcome: Unknown, class: decide.Unsettled}
 	var got []int64
 	for _, v := range []verdict{retained, retained, unknown, {outcome: Missing}, retained, unknown} {
 		got = append(got, r.countFinding(v))

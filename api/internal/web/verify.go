@@ -44,7 +44,7 @@ func (h *handler) serveRun(w http.ResponseWriter, r *http.Request, run view.Run)
 	}
 }
 
-// serveApprovalForm shows a waiting repair. The form's URL contains the number of deletes that it shows.
+// serveApprovalForm shows a waiting repair. The form's URL contains the numbers that it shows.
 func (h *handler) serveApprovalForm(w http.ResponseWriter, r *http.Request) {
 	detail, found := h.Cluster.Detail(r.Context(), parameter(r, "name"))
 	if !found {
@@ -68,7 +68,11 @@ func (h *handler) serveApproval(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	through, _ := strconv.ParseUint(parameter(r, "through"), 10, 64) // 0 approves least
-	h.queue(w, r, "verifications/approve", status.ApproveRequest{Repairs: []status.Approval{{Output: parseOutput(r), Deletes: deletes, Through: mark.Serial(through)}}})
+	approval := status.Approval{Output: parseOutput(r), Deletes: deletes, Through: mark.Serial(through)}
+	if writes, err := strconv.ParseInt(parameter(r, "writes"), 10, 64); err == nil {
+		approval.Writes = &writes
+	}
+	h.queue(w, r, "verifications/approve", status.ApproveRequest{Repairs: []status.Approval{approval}})
 }
 
 // queue sends a request that queues verifications. A repeated one is harmless, so a failure needs no redirect.

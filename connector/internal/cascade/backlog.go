@@ -151,9 +151,12 @@ func (w *Watch) observe(id schema.ID, p *binlog.Parent, deleted bool, changed []
 	}
 }
 
-func (w *Watch) mark(c binlog.Cascade) {
+// mark adds a cascade that may have followed an update, and so changed keys.
+func (w *Watch) mark(c binlog.Cascade) { w.addCause(c, true) }
+
+func (w *Watch) addCause(c binlog.Cascade, keyChanged bool) {
 	if c.Outputs != nil {
-		w.cfg.Marks.Add(mark.Cause{Reason: mark.Cascade, Outputs: c.Outputs, Recurs: true}, c.Text)
+		w.cfg.Marks.Add(mark.Cause{Reason: mark.Cascade, Outputs: c.Outputs, KeyChanged: keyChanged, Recurs: true}, c.Text)
 	}
 }
 
@@ -184,11 +187,11 @@ func (w *Watch) checkChanges(id schema.ID, c changes) {
 		c = c.resolve(w.definitions[id])
 	}
 	updated := slices.DeleteFunc(slices.Clone(w.graph[id]), func(e *edge) bool { return !c.AnyColumn && (c.Columns == nil || !e.refersToAny(c.Columns)) })
-	tables := w.findDamaged(false, updated...)
+	text := "a change in " + id.String() + mayHaveCascaded
+	w.mark(w.newCascade(w.findDamaged(false, updated...), text))
 	if c.Deleted {
-		tables = append(tables, w.findDamaged(true, w.graph[id]...)...)
+		w.addCause(w.newCascade(w.findDamaged(true, w.graph[id]...), text), false)
 	}
-	w.mark(w.newCascade(tables, "a change in "+id.String()+mayHaveCascaded))
 }
 
 // checkDeferred checks the updates that await a definition, before DDL changes it or the keys below it.

@@ -11,7 +11,7 @@ import (
 // Mark marks the outputs of jobs that have ended early. A job with a condition would not have made
 // them complete, and a signal may name a table that has never existed.
 func (q Queue) Mark(cause string, jobs ...Job) {
-	c := mark.Cause{Reason: mark.Incomplete}
+	c := mark.Cause{Reason: mark.Incomplete, Omits: cause == string(Stopped)}
 	for _, j := range jobs {
 		switch {
 		case j.IsConditional(), j.Phase == Done:

@@ -1,6 +1,7 @@
 package scope
 
 import (
+	"context"
 	"regexp"
 	"sync"
 
@@ -8,6 +9,7 @@ import (
 	"cdcd/connector/internal/routing"
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/mark"
+	"cdcd/internal/verify/compare"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
@@ -15,14 +17,19 @@ import (
 // Scope implements [mark.Scope] for a configuration.
 type Scope struct {
 	cfg      *config.Config
-	outboxes sync.Map                        // the results of isOutbox
-	routes   sync.Map                        // a cachedRoute for each table
+	outboxes sync.Map // the results of isOutbox
+	topics   versionCache[string]
+	traits   versionCache[mark.Traits]
 	encoder  func() (*format.Encoder, error) // for topic names
+	analyzer func() (*compare.Analyzer, error)
 }
 
 // New returns the scope of a connector.
 func New(cfg *config.Config) *Scope {
-	return &Scope{cfg: cfg, encoder: sync.OnceValues(func() (*format.Encoder, error) { return newEncoder(cfg.Format) })}
+	return &Scope{
+		cfg: cfg, encoder: sync.OnceValues(func() (*format.Encoder, error) { return newEncoder(cfg.Format) }),
+		analyzer: sync.OnceValues(func() (*compare.Analyzer, error) { return compare.NewAnalyzer(context.Background(), cfg) }), // it opens no connection
+	}
 }
 
 // Outputs implements [mark.Scope].

@@ -2,60 +2,70 @@ package scope
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
+	"sync"
 
 	"cdcd/connector/layout"
 	"cdcd/event"
 	"cdcd/internal/mark"
-	"cdcd/internal/verify/repair"
+	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/rows"
 	"cdcd/schema"
-	"cdcd/sink/contract"
 	"cdcd/sink/format"
 	"cdcd/sink/shape"
 	"cdcd/sink/transform"
 )
 
-// Unverifiable implements [mark.Scope]. cdcd verify --repair refuses every output that it reports. That command
-// also traces each field through the transforms and compares the tables of a shared topic, which is too
-// slow here, so it can refuse more.
-func (s *Scope) Unverifiable(t *schema.Table, o mark.Output) (reason string) {
+// Traits implements [mark.Scope] with the analysis that cdcd verify uses.
+func (s *Scope) Traits(t *schema.Table, o mark.Output) mark.Traits {
 	if len(t.Columns) == 0 {
-		return "the table's definition is unknown"
+		return mark.Traits{Unverifiable: mark.UnknownDefinition}
 	}
-	f, key := &s.cfg.Format, t.Key
-	if f.KeyColumns != nil {
-		if custom := f.KeyColumns(t); len(custom) > 0 {
-			key = custom
+	return s.traits.load(t, o, func() mark.Traits {
+		analyzer, err := s.analyzer()
+		if err != nil {
+			return mark.Traits{} // the connector reports the error
 		}
-	}
-	switch {
-	case o.Contract != "":
-		if slices.ContainsFunc(f.Contracts, func(c *contract.Contract) bool { return c.Topic == o.Contract && c.Stream }) {
-			reason = repair.EventStream
+		output, isKafka := analyzer.Output(t, cmp.Or(o.Contract, event.ChangeTopicOnly)), s.cfg.SinkType == ""
+		traits := mark.Traits{
+			Unverifiable: s.explainRefusal(output), CanDelete: output.CanDelete && isKafka, RetainsKeys: output.RetainsKeys, KeySpace: output.KeySpace(),
 		}
-	case len(f.Transforms) > 0:
-		reason = cmp.Or(s.checkTransformsOnce(t).refusal, checkOperations(f.Skip))
-	default:
-		reason = cmp.Or(checkKey(t, key), checkOperations(f.Skip))
-	}
-	if reason == mark.Outbox {
-		return reason
-	}
-	return s.checkRepair(t, reason, len(key) == 0)
+		if _, err := rows.NewKeyMapper(t, output.Key); err != nil && traits.Unverifiable == "" {
+			traits.Unmappable = err.Error()
+		}
+		return traits
+	})
 }
 
-// Topic implements [mark.Scope].
+// explainRefusal prefers the reasons that also restrict snapshots.
+func (s *Scope) explainRefusal(o *compare.Output) string {
+	reason, custom := cmp.Or(o.Refusal, o.RepairRefusal), s.cfg.Format.KeyColumns
+	switch {
+	case reason == compare.ErrOutbox.Error():
+		return mark.Outbox
+	case !s.cfg.Snapshot.Streams():
+		return mark.NoStream
+	case s.cfg.Snapshot.Select(o.Table.ID) != "":
+		return mark.Overridden
+	case s.cfg.SinkType != "":
+		reason = "the connector writes to " + s.cfg.SinkType + ", and cdcd verify reads only Kafka"
+	}
+	if reason != "" && len(o.Table.Key) == 0 && (custom == nil || len(custom(o.Table)) == 0) {
+		return mark.Keyless
+	}
+	return reason
+}
+
+// Topic implements [mark.Scope]. It is much faster than Traits, because it is needed for all tables.
 func (s *Scope) Topic(t *schema.Table, o mark.Output) string {
+	encoder, err := s.encoder()
 	switch {
 	case o.Contract != "":
 		return o.Contract
-	case len(s.cfg.Format.Transforms) > 0:
-		return s.checkTransformsOnce(t).topic
-	}
-	encoder, err := s.encoder()
-	if err != nil {
+	case err != nil:
 		return "" // the connector reports the error
+	case len(s.cfg.Format.Transforms) > 0:
+		return s.topics.load(t, o, func() string { return routeInsert(encoder, s.cfg.Format.Transforms, t) })
 	}
 	topic, _ := encoder.Topic(t) // a table without a valid topic has no records
 	return topic
@@ -66,100 +76,34 @@ func newEncoder(f format.Config) (*format.Encoder, error) {
 	return format.NewEncoder(f)
 }
 
-// checkRepair adds the refusals that do not depend on the records to reason.
-func (s *Scope) checkRepair(t *schema.Table, reason string, keyless bool) string {
-	switch {
-	case !s.cfg.Snapshot.Streams():
-		return mark.NoStream
-	case s.cfg.Snapshot.Select(t.ID) != "":
-		return mark.Overridden
-	case s.cfg.SinkType != "":
-		reason = "the connector writes to " + s.cfg.SinkType + ", and cdcd verify reads only Kafka"
-	case t.Engine != "":
-		reason = cmp.Or(reason, "a repair requires an InnoDB table")
+// routeInsert returns the topic of a table's inserts, or "" if they have no single one.
+func routeInsert(encoder *format.Encoder, chain transform.Chain, t *schema.Table) string {
+	templates, err := encoder.Templates(t)
+	if err != nil {
+		return "" // the connector reports the error
 	}
-	if reason != "" && keyless {
-		return mark.Keyless
-	}
-	return reason
-}
-
-func checkOperations(skipped []event.Op) string {
-	for _, op := range []event.Op{event.Create, event.Update} {
-		if slices.Contains(skipped, op) {
-			return fmt.Sprintf(repair.SkipsOperation, op)
-		}
-	}
-	return ""
-}
-
-func checkKey(t *schema.Table, columns []int) string {
-	if repair.IdentifiesRow(t, func(i int) bool { return slices.Contains(columns, i) }) {
+	e := chain.Explore(templates[0].Record, layout.SampleRow(t, templates[0].Record), func([]shape.Value) error { return nil })
+	varies := func(b transform.Branch) bool { return b.RowTopic || b.Topic != e.Branches[0].Topic }
+	if e.Outbox || e.Routes || len(e.Branches) == 0 || slices.ContainsFunc(e.Branches, varies) {
 		return ""
 	}
-	return repair.AmbiguousKey
+	return e.Branches[0].Topic
 }
 
-// cachedRoute is the result of checkTransforms for a table version.
-type cachedRoute struct {
-	version        schema.Version
-	topic, refusal string
+// versionCache holds a value for the latest table version of each output.
+type versionCache[T any] struct{ entries sync.Map }
+
+type versioned[T any] struct {
+	version schema.Version
+	value   T
 }
 
-// checkTransformsOnce caches checkTransforms, because each session needs it for every mark.
-func (s *Scope) checkTransformsOnce(t *schema.Table) cachedRoute {
-	entry, _ := s.routes.Load(t.ID)
-	cached, ok := entry.(cachedRoute)
+func (c *versionCache[T]) load(t *schema.Table, o mark.Output, compute func() T) T {
+	entry, _ := c.entries.Load(o)
+	cached, ok := entry.(versioned[T])
 	if !ok || cached.version != t.Version {
-		cached.version = t.Version
-		cached.topic, cached.refusal = checkTransforms(s.cfg.Format, t)
-		s.routes.Store(t.ID, cached)
+		cached = versioned[T]{t.Version, compute()}
+		c.entries.Store(o, cached)
 	}
-	return cached
-}
-
-// checkTransforms follows an insert through the transforms and, if they may treat those differently, the
-// other records that contain a row. It returns their topic, or the reason why they cannot be verified.
-func checkTransforms(f format.Config, t *schema.Table) (topic, refusal string) {
-	var templates []format.Template
-	encoder, err := newEncoder(f)
-	if err == nil {
-		templates, err = encoder.Templates(t)
-	}
-	if err != nil {
-		return "", "" // the connector or cdcd verify reports the error
-	}
-	sample := layout.SampleRow(t, templates[0].Record)
-	if !f.Transforms.DropsRows() {
-		templates = templates[:1]
-	}
-	for _, template := range templates {
-		if template.Op == event.Delete || template.Op == event.Truncate {
-			continue
-		}
-		switch e := f.Transforms.Explore(template.Record, sample, func([]shape.Value) error { return nil }); {
-		case e.Outbox:
-			return "", mark.Outbox
-		case len(e.Errors) > 0 || e.Incomplete:
-			return "", "the transforms cannot be analyzed"
-		case e.Routes || slices.ContainsFunc(e.Branches, func(b transform.Branch) bool { return b.RowTopic || b.Topic != e.Branches[0].Topic }):
-			return "", repair.RoutedByValue
-		case len(e.Branches) == 0:
-			return "", fmt.Sprintf(repair.DropsOperation, template.Op)
-		case !isComputed(e.Branches[0].Key) && checkKey(t, layout.Columns(e.Branches[0].Key)) != "":
-			return "", repair.AmbiguousKey
-		default:
-			topic = e.Branches[0].Topic
-		}
-	}
-	return topic, ""
-}
-
-// isComputed reports whether a transform hides the inputs of a part of n, which may be nil.
-func isComputed(n *shape.Node) bool {
-	if n == nil {
-		return false
-	}
-	_, computed := n.Source.(shape.Computed)
-	return computed || slices.ContainsFunc(n.Parts, isComputed)
+	return cached.value
 }

@@ -8,7 +8,6 @@ import (
 	"cdcd/connector/config"
 	"cdcd/internal/mark"
 	"cdcd/internal/verify/compare"
-	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 )
 
@@ -38,7 +37,7 @@ func parseOutput(t testing.TB, properties, columns string) (*config.Config, *sch
 	return &cfg, tracker.Tables()[0]
 }
 
-func TestUnverifiable_AgreesWithVerify(t *testing.T) {
+func TestTraits_AgreeWithVerify(t *testing.T) {
 	const (
 		step   = "transforms=x;transforms.x.type="
 		filter = step + "io.debezium.transforms.Filter;transforms.x.language=jsr223.groovy;transforms.x.condition="
@@ -59,11 +58,12 @@ func TestUnverifiable_AgreesWithVerify(t *testing.T) {
 		"keyless":               {"", "id INT", mark.Keyless},
 		"keyless and unwrapped": {unwrapRecords, "id INT", mark.Keyless},
 		"outbox":                {step + "EventRouter", outbox, mark.Outbox},
-		"nullable key":          {"message.key.columns=d.t:b", "", repair.AmbiguousKey},
-		"stream":                {entity + ", kind: stream}", "", repair.EventStream},
-		"routed":                {unwrapRecords + "transforms.x.route.by.field=a", "", repair.RoutedByValue},
+		"nullable key":          {"message.key.columns=d.t:b", "", "same record key"},
+		"stream":                {entity + ", kind: stream}", "", "event stream"},
+		"routed":                {unwrapRecords + "transforms.x.route.by.field=a", "", "several topics"},
 		"skipped updates":       {"skipped.operations=u", "", "contains u"},
 		"filtered updates":      {filter + "value.op != 'u'", "", "op=u"},
+		"filter by old row":     {filter + "value.after.b == 1 || value.before?.b == 2", "", "a filter depends"},
 		"initial_only":          {"snapshot.mode=initial_only", "", mark.NoStream},
 		"Pulsar":                {pulsar, "", "only Kafka"},
 		"keyless on Pulsar":     {pulsar, "id INT", mark.Keyless},
@@ -75,7 +75,7 @@ func TestUnverifiable_AgreesWithVerify(t *testing.T) {
 			if len(cfg.Format.Contracts) > 0 {
 				output.Contract = "public"
 			}
-			got := New(cfg).Unverifiable(table, output)
+			got := New(cfg).Traits(table, output).Unverifiable
 			if !strings.Contains(got, c.want) || c.want == "" && got != "" {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
@@ -93,12 +93,12 @@ func TestUnverifiable_AgreesWithVerify(t *testing.T) {
 	}
 }
 
-func BenchmarkUnverifiable(b *testing.B) {
+func BenchmarkTraits(b *testing.B) {
 	for name, properties := range map[string]string{"plain": "", "transforms": unwrapRecords} {
 		cfg, table := parseOutput(b, properties, "")
 		b.Run(name, func(b *testing.B) {
-			for b.Loop() {
-				New(cfg).Unverifiable(table, mark.Output{Table: table.ID})
+			for s := New(cfg); b.Loop(); table.Version++ {
+				s.Traits(table, mark.Output{Table: table.ID})
 			}
 		})
 	}

@@ -267,9 +267,9 @@ func (s *statement) addValues(operation string, id schema.ID, a *alteration, ski
 	f := Finding{UnloggedChange: schema.UnloggedChange{Table: id, Operation: operation}}
 	for _, c := range s.findCause(mark.Values, id, skip) {
 		for _, o := range c.Outputs {
-			if columns, keyChanged := s.compareOutput(a, o); keyChanged || columns != nil {
-				f.Causes = append(f.Causes, mark.Cause{Reason: c.Reason, Outputs: []mark.Output{o}, KeyChanged: keyChanged})
-				f.Columns = append(f.Columns, columns...)
+			if columns, cause := s.compareOutput(a, o); cause.KeyChanged || columns != nil {
+				cause.Reason, cause.Outputs = c.Reason, []mark.Output{o}
+				f.Causes, f.Columns = append(f.Causes, cause), append(f.Columns, columns...)
 			}
 		}
 	}
@@ -278,17 +278,19 @@ func (s *statement) addValues(operation string, id schema.ID, a *alteration, ski
 	s.add(f)
 }
 
-func (s *statement) compareOutput(a *alteration, o mark.Output) (columns []string, keyChanged bool) {
+// compareOutput returns the changed columns, and a cause that describes only the effect on the keys.
+func (s *statement) compareOutput(a *alteration, o mark.Output) ([]string, mark.Cause) {
 	if a == nil {
-		return nil, true
+		return nil, mark.Cause{KeyChanged: true}
 	}
 	if c, source := s.findContract(o); c != nil {
-		return a.compareFields(c, source)
+		fields, keyChanged := a.compareFields(c, source)
+		return fields, mark.Cause{KeyChanged: keyChanged}
 	}
 	key, reencoded := s.cfg.Records.CompareKeys(a.before, a.after)
-	columns, keyChanged = a.compareColumns(key, s.noteFormerColumns(o.Table, a), func(column string) bool { return s.cfg.Connector.Filter.Column(o.Table, column) })
-	leavesTopic := columns != nil && s.cfg.Connector.Format.Transforms.DropsRows() // a filter may reject the new values
-	return columns, keyChanged || reencoded || leavesTopic
+	columns, keyChanged := a.compareColumns(key, s.noteFormerColumns(o.Table, a), func(column string) bool { return s.cfg.Connector.Filter.Column(o.Table, column) })
+	entersTopic := columns != nil && s.cfg.Connector.Format.Transforms.DropsRows() // a filter may accept the new values
+	return columns, mark.Cause{KeyChanged: keyChanged || reencoded || entersTopic, Rekeys: reencoded}
 }
 
 // findContract returns nil for a change topic.

@@ -1,6 +1,8 @@
 package humanize
 
 import (
+	"slices"
+	"strconv"
 	"strings"
 
 	"cdcd/internal/health/status"
@@ -20,15 +22,30 @@ func Marks(s *status.MarkSummary) string {
 	return "topics may differ from their tables: " + strings.Join(parts, ", ")
 }
 
-// FixLabel returns the text that precedes a mark's command.
-func FixLabel(m mark.Mark) string {
-	switch {
-	case m.Unverifiable == "":
-		return "Repair it:"
-	case m.IsRepairable():
-		return "cdcd verify cannot repair it (" + m.Unverifiable + "). Use a snapshot:"
+// Fix returns the instructions that end a mark, in order. Each text precedes its command, if there is one.
+func Fix(m status.Mark) []mark.Step {
+	refusal := "cdcd verify cannot repair it (" + m.Refusal() + ")"
+	var text string
+	switch remedy := m.Remedy(); {
+	case len(m.Steps) > 0:
+		steps := []mark.Step{{Text: refusal + " until you follow these steps:"}}
+		for i, s := range append(slices.Clip(m.Steps), mark.Step{Text: "Repair it", Command: m.Fix}) {
+			if s.Text = strconv.Itoa(i+1) + ". " + s.Text; s.Command != "" {
+				s.Text += ":"
+			}
+			steps = append(steps, s)
+		}
+		return steps
+	case remedy == mark.ByRepair:
+		text = "Repair it:"
+	case remedy == mark.ByDeletes:
+		text = "An ordinary repair does not end it (" + m.Refusal() + "). Delete all keys that have no row:"
+	case remedy == mark.BySnapshot:
+		text = refusal + ". Use a snapshot:"
 	case m.Cause == mark.HidingEdit:
-		return "cdcd verify cannot repair it (" + m.Unverifiable + "), so newly hidden values remain. Rebuild the topic, and dismiss the mark:"
+		text = refusal + ", so newly hidden values remain. Rebuild the topic, and dismiss the mark:"
+	default:
+		text = refusal + ". Check its consumers, and dismiss the mark:"
 	}
-	return "cdcd verify cannot repair it (" + m.Unverifiable + "). Check its consumers, and dismiss the mark:"
+	return []mark.Step{{Text: text, Command: m.Fix}}
 }

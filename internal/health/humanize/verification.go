@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"cdcd/internal/health/status"
+	"cdcd/internal/verify/repair"
 )
 
 // VerificationProgress describes a running verification, such as "shop.orders: reading, 40%, 2m left".
@@ -42,5 +43,14 @@ func VerificationNotes(v status.Verification) (lines []string) {
 
 // RepairEffect returns a sentence with the counts of a waiting repair.
 func RepairEffect(w *status.RepairWait) string {
-	return "It would delete " + Count(w.Deletes) + " of the topic's " + Plural(int(w.LiveKeys), "key") + ", and publish " + Plural(int(w.Writes), "row") + "."
+	return "It would " + Plan(w.Counts()) + ". The topic has " + Plural(int(w.LiveKeys), "key") + "."
+}
+
+// Plan describes the keys of a repair, as in "delete 1 key, add 2 and overwrite 0".
+func Plan(p repair.Plan) string {
+	text := "delete " + Plural(int(p.Deletes), "key") + ", add " + Count(p.Adds)
+	if p.Absent > 0 {
+		text += " (" + Count(p.Absent) + " of which may have expired or been omitted on purpose)"
+	}
+	return text + " and overwrite " + Count(p.Overwrites)
 }

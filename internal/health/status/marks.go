@@ -14,7 +14,8 @@ import (
 type Mark struct {
 	mark.Mark
 
-	Fix string `json:"fix"`
+	Fix   string      `json:"fix"`
+	Steps []mark.Step `json:"steps,omitempty"` // they precede Fix
 }
 
 // addFix chooses the command that clears m. Other connectors can start or stop writing to its topic at
@@ -23,8 +24,9 @@ func addFix(connector string, m mark.Mark, writers repair.Writers) Mark {
 	if m.Unverifiable == "" {
 		m.Unverifiable = writers.ExplainShared(connector, m.Topic)
 	}
-	m.Topic, m.Truncated = "", false // not a part of the REST API
-	return Mark{m, m.FixCommand(connector)}
+	fixed := Mark{m, m.FixCommand(connector), m.Steps(connector)}
+	fixed.Topic, fixed.Truncated = "", false // not a part of the REST API
+	return fixed
 }
 
 // MarkList is the body of GET /connectors/NAME/marks.
@@ -111,7 +113,7 @@ func (g *MarkGroup) add(m mark.Mark) {
 
 // The values of [ClearRequest.By].
 const (
-	ByDismissal    = "dismissal"
+	ByDismissal    = mark.Dismissal
 	ByVerification = "verification"
 )
 

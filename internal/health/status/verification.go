@@ -70,8 +70,28 @@ type RepairWait struct {
 	Deletes  int64  `json:"deletes"`  // the keys that it would delete
 	Writes   int64  `json:"writes"`   // the rows that it would publish
 	LiveKeys int64  `json:"liveKeys"` // in the topic
+
+	// Release 0.4 does not set these fields.
+	Adds   int64     `json:"adds,omitempty"`   // the part of Writes that have no live record
+	Absent int64     `json:"absent,omitempty"` // see [repair.Plan]
+	Since  time.Time `json:"since,omitzero"`   // the start of the wait
+
 	// Through is set if the server's history is in doubt, and identifies the newest cause of that.
 	Through mark.Serial `json:"through,omitempty"`
+}
+
+// Counts returns the plan of the repair.
+func (w *RepairWait) Counts() repair.Plan {
+	return repair.Plan{Deletes: w.Deletes, Adds: w.Adds, Overwrites: w.Writes - w.Adds, Absent: w.Absent}
+}
+
+// Approve returns the approval of the repair, as w describes it.
+func (w *RepairWait) Approve(o mark.Output) Approval {
+	a := Approval{Output: o, Deletes: w.Deletes, Through: w.Through}
+	if !w.Since.IsZero() { // release 0.4 rejects the field
+		a.Writes = new(w.Writes)
+	}
+	return a
 }
 
 // MaxRequestedOutputs limits the lists of a [VerifyRequest] and an [ApproveRequest].
@@ -106,6 +126,8 @@ type Approval struct {
 	// Deletes is the RepairWait.Deletes that the operator has seen. The repair waits again if it would
 	// exceed that number by more than cdcd.repair.max.deletes.
 	Deletes int64 `json:"deletes"`
+	// Writes is likewise RepairWait.Writes. If it is nil, all writes that wait are approved.
+	Writes *int64 `json:"writes,omitempty"`
 	// Through is likewise RepairWait.Through. The request fails if the repair has a later one.
 	Through mark.Serial `json:"through,omitempty"`
 }
@@ -116,8 +138,8 @@ func (r ApproveRequest) Validate() error {
 		return fmt.Errorf(`got %d "repairs", expected 1 to %d`, len(r.Repairs), MaxRequestedOutputs)
 	}
 	for _, a := range r.Repairs {
-		if a.Output.Table.Name == "" || a.Deletes < 0 {
-			return errors.New(`each repair needs an "output" with a table, and "deletes" must not be negative`)
+		if a.Output.Table.Name == "" || a.Deletes < 0 || a.Writes != nil && *a.Writes < 0 {
+			return errors.New(`each repair needs an "output" with a table, and "deletes" and "writes" must not be negative`)
 		}
 	}
 	return nil

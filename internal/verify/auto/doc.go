@@ -4,6 +4,6 @@
 // Everything that must outlast a restart or a move is in the output's record, which is stored as a note
 // beside the connector's marks. A [Node] limits the runs and the disk use of a process.
 //
-// The decisions are pure: plan.go decides when an output is due, and guard.go whether its repair
+// The decisions are pure: plan.go decides when an output is due, and package decide whether its repair
 // needs an operator.
 package auto

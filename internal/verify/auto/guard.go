@@ -1,53 +1,93 @@
 package auto
 
 import (
-	"fmt"
-	"slices"
 	"time"
 
-	"cdcd/internal/health/humanize"
 	"cdcd/internal/mark"
-	"cdcd/internal/verify"
+	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/repair"
 )
 
-// proposal is a repair that a verification has found, with the facts that decide whether it is safe.
-type proposal struct {
-	verify.Effect
-
-	marks        []mark.Mark // the output's marks now, which may be newer than the scan
-	unproven     mark.Serial
-	historyStart time.Time
-	exclusive    bool // no other table is known to have had keys in the topic
+// guards implements [verify.Unattended.Guards].
+func (r *run) guards(topic string) decide.Guards {
+	now, before, historyStart := time.Now(), &r.before, r.cfg.Marks.HistoryStart()
+	g := decide.Guards{
+		Policy: r.cfg.Policy, RecentDeletes: before.Deletes.sum(now), RecentWrites: before.Writes.sum(now),
+		OtherConnector: r.cfg.Node.ListWriters().ExplainShared(r.cfg.Connector, topic),
+		Unproven:       r.cfg.Marks.Unproven(r.output), Exclusive: r.isExclusive(r.output, topic),
+		Held: !r.cfg.Policy.Auto && !before.Request.Repair,
+	}
+	if doubted := latest(latest(historyStart, before.Doubted), readTime(r.cfg.Marks, forgottenNote)); before.Proven.Before(doubted) {
+		g.DoubtedKeys = doubted
+	}
+	if before.Equal.Before(historyStart) {
+		g.DoubtedValues = historyStart
+	}
+	if before.Wait != nil {
+		g.Waiting = before.Wait.Reason
+	}
+	if before.Approval != nil {
+		g.Approval = *before.Approval
+	}
+	r.unproven = g.Unproven
+	return g
 }
 
-const otherDatabase = "the topic has records that may come from another database"
-
-// explainWait returns the reason why the repair needs an operator's approval, or "".
-func (p proposal) explainWait(r *record, limit repair.DeleteLimit, now time.Time) string {
-	var approved approval
-	if r.Approval != nil {
-		approved = *r.Approval
-	}
-	hasMark := func(match func(mark.Mark) bool) bool { return slices.ContainsFunc(p.marks, match) }
-	doubted := latest(p.historyStart, r.Doubted)
-	deletes, recent := p.Deletes-approved.Deletes, r.recentDeletes(now)
-	switch allowed := limit.Of(p.LiveKeys + recent); {
-	case hasMark(func(m mark.Mark) bool { return m.Reason == mark.Source && m.Serial > approved.Through }):
-		return "the server lacks transactions that were published"
-	case p.unproven > approved.Through:
-		return otherDatabase
-	case deletes <= 0:
-	case p.TableEmpty && p.Truncated < p.Deletes && !hasMark(func(m mark.Mark) bool { return m.Truncated }):
-		return "the table is empty, and no TRUNCATE explains that"
-	case p.Oldest.Before(doubted) && r.Proven.Before(doubted) && !approved.Complete:
-		return otherDatabase
-	case p.Anonymous && !p.exclusive && !approved.Complete:
-		return "the records do not name their table, and another one may have shared the topic"
-	case deletes+recent > allowed:
-		return fmt.Sprintf("it would exceed cdcd.repair.max.deletes, which allows %s in 24 hours, of which %s are used", humanize.Plural(int(allowed), "delete"), humanize.Count(recent))
-	case r.Wait != nil: // for example, an application has begun to fill an empty database
-		return r.Wait.Reason
+// Completeness returns what is known about an output's rows without a record.
+func (s *Scheduler) Completeness(o mark.Output) repair.Completeness {
+	r, a := s.load(o), s.attached.Load()
+	switch {
+	case s.cfg.Marks.Omitted(o) > 0:
+		return repair.Declined
+	case r.Partial, r.Equal.IsZero() && a != nil && a.OmittedRows && o.Contract == "":
+		return repair.Partial
+	case !r.Equal.IsZero():
+		return repair.Complete
 	}
 	return ""
+}
+
+// forgottenNote holds the newest record.Gone of the expired guards. Their tables may return, so an older
+// record in any topic may come from another database.
+const forgottenNote = "verify-forgotten"
+
+// pruneRecords deletes the records and guards of former outputs, once they no longer restrict a repair.
+// notes holds the records that belong to no current output.
+func (s *Scheduler) pruneRecords(notes map[string]string, now time.Time) {
+	former := map[mark.Output]bool{}
+	for _, note := range notes {
+		former[parseRecord(note).Output] = true
+	}
+	for _, o := range s.cfg.Marks.Guarded() {
+		former[o] = true
+	}
+	for o := range former {
+		if !s.cfg.Marks.HasOutput(o) {
+			s.pruneRecord(o, now)
+		}
+	}
+}
+
+func (s *Scheduler) pruneRecord(o mark.Output, now time.Time) {
+	r, marks := s.load(o), s.cfg.Marks
+	doubted := r.Proven.Before(r.Doubted) || marks.Unproven(o) > 0
+	switch guarded := doubted || marks.Omitted(o) > 0 || r.Deletes.sum(now)+r.Writes.sum(now) > 0; {
+	case guarded && (r.Gone.IsZero() || r.Request.exists()): // a request must not apply to a later table of that name
+		s.update(o, func(r *record) { r.Gone, r.Request, r.Approval = now.UTC(), request{}, nil })
+	case !guarded || now.Sub(r.Gone) > maxFormerAge:
+		if doubted {
+			writeTime(marks, forgottenNote, latest(readTime(marks, forgottenNote), r.Gone))
+		}
+		marks.Forget(o)
+	}
+}
+
+// readTime returns zero if there is no note.
+func readTime(marks *mark.Recorder, note string) time.Time {
+	t, _ := time.Parse(time.RFC3339Nano, marks.Note(note))
+	return t
+}
+
+func writeTime(marks *mark.Recorder, note string, t time.Time) {
+	marks.SetNote(note, t.UTC().Format(time.RFC3339Nano))
 }

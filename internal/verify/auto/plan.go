@@ -54,6 +54,7 @@ type situation struct {
 	marks []mark.Mark
 	// marked is when the oldest unhandled cause was noticed, and known when the output joined the schedule.
 	marked, known time.Time
+	changed       time.Time // when the table of a waiting repair last changed, or zero
 }
 
 // listUnhandled returns the marks that a run with the given identity could clear.
@@ -80,7 +81,7 @@ type plan struct {
 
 func (s *situation) makePlan(policy repair.Policy, identity string) plan {
 	p := plan{retry: s.Retry}
-	p.due[byRequest] = s.Request.Time
+	p.due[byRequest] = earliest(s.Request.Time, s.planRecheck())
 	if policy.Interval > 0 {
 		p.due[bySchedule] = nextSlot(s.Output, policy.Interval, latest(s.Time, s.known))
 	}
@@ -107,6 +108,18 @@ func (s *situation) planRepair(causes []mark.Mark) time.Time {
 	}
 	return due
 }
+
+// planRecheck returns the time at which a waiting repair is planned again, or zero if its table has not
+// changed. The pause grows with the wait, so that a busy table is not scanned constantly.
+func (s *situation) planRecheck() time.Time {
+	if s.Wait == nil || !s.changed.After(s.Checked) || s.isHalted() {
+		return time.Time{}
+	}
+	settled := earliest(s.changed.Add(quietPeriod), s.Time.Add(migrationMaxDelay))
+	return latest(latest(settled, s.Pause), s.Time.Add(min(s.Time.Sub(s.Wait.Since)/2, maxRecheckDelay)))
+}
+
+const maxRecheckDelay = time.Hour
 
 // nextSlot returns the output's first time in the schedule after t. Each output has its own phase in the
 // interval, which a restart does not change.

@@ -2,11 +2,11 @@ package auto
 
 import (
 	"encoding/json"
-	"slices"
 	"time"
 
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
+	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/repair"
 )
 
@@ -14,6 +14,7 @@ import (
 const (
 	recordNote   = mark.VerifyNote
 	scheduleNote = "verify-since" // the time at which the schedule began
+	lastNote     = "verify-last"  // the time of the newest result, whose record may be pruned
 )
 
 // record is the stored state of an output. It contains no keys or values.
@@ -44,9 +45,22 @@ type record struct {
 	// Doubted is when a topic with an unproven history was last equal apart from such keys.
 	Doubted time.Time `json:"doubted,omitzero"`
 
-	Deletes  []hourlyDeletes    `json:"deletes,omitempty"` // the automatic ones, oldest first
+	Deletes usage `json:"deletes,omitempty"`
+	Writes  usage `json:"writes,omitempty"` // those that no mark explained
+
 	Wait     *status.RepairWait `json:"wait,omitempty"`
-	Approval *approval          `json:"approval,omitempty"`
+	Approval *decide.Approval   `json:"approval,omitempty"`
+	// Checked is the start of the last run during the wait.
+	Checked time.Time `json:"checked,omitzero"`
+	// All is the [decide.Request.All] of the repair that waits or is approved.
+	All bool `json:"all,omitempty"`
+	// Gone is the time since which the connector lacks the output.
+	Gone time.Time `json:"gone,omitzero"`
+}
+
+// coversAll returns [decide.Request.All] for the next run. An approval does not widen the plan that waited.
+func (r *record) coversAll() bool {
+	return r.Request.Repair && r.Approval == nil || r.All && (r.Wait != nil || r.Approval != nil)
 }
 
 // request is an operator's request for a run.
@@ -64,20 +78,6 @@ type handled struct {
 	Own      mark.Serial `json:"own,omitempty"` // the mark "verify" that the run itself has set
 }
 
-type hourlyDeletes struct {
-	Hour time.Time `json:"hour"`
-	Keys int64     `json:"keys"`
-}
-
-// approval permits one repair.
-type approval struct {
-	Deletes int64       `json:"deletes"`           // the remaining ones
-	Through mark.Serial `json:"through,omitempty"` // covers the result of [mark.Recorder.Unproven]
-	// Complete means that the operator has accepted all deletes that waited. The origin of further keys
-	// is then not checked, because a recurring cause adds some before every run.
-	Complete bool `json:"complete,omitempty"`
-}
-
 // parseRecord treats an empty note as the record of a new output.
 func parseRecord(note string) (r record) {
 	if note != "" {
@@ -89,33 +89,6 @@ func parseRecord(note string) (r record) {
 func (r *record) encode() string {
 	data, _ := json.Marshal(r) //nolint:errchkjson // only a time after the year 9999 fails
 	return string(data)
-}
-
-const deleteWindow = 24 * time.Hour
-
-// recentDeletes returns the automatic deletes of the last 24 hours, and of the rest of the oldest hour.
-func (r *record) recentDeletes(now time.Time) (keys int64) {
-	for _, d := range r.Deletes {
-		if !d.isExpired(now) {
-			keys += d.Keys
-		}
-	}
-	return keys
-}
-
-func (d hourlyDeletes) isExpired(now time.Time) bool {
-	return now.Sub(d.Hour) >= deleteWindow+time.Hour
-}
-
-// addDeletes counts automatic deletes. A negative number reverts a part of a call with the same time.
-func (r *record) addDeletes(keys int64, now time.Time) {
-	hour := now.UTC().Truncate(time.Hour)
-	i := slices.IndexFunc(r.Deletes, func(d hourlyDeletes) bool { return d.Hour.Equal(hour) })
-	if i < 0 {
-		i, r.Deletes = len(r.Deletes), append(r.Deletes, hourlyDeletes{Hour: hour})
-	}
-	r.Deletes[i].Keys += keys
-	r.Deletes = slices.DeleteFunc(r.Deletes, func(d hourlyDeletes) bool { return d.Keys <= 0 || d.isExpired(now) })
 }
 
 // describe returns the stored part of the output's status.

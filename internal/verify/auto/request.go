@@ -1,6 +1,7 @@
 package auto
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
+	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/repair"
 )
 
@@ -58,7 +60,11 @@ func (s *Scheduler) Approve(ctx context.Context, r status.ApproveRequest) (statu
 	for _, a := range r.Repairs {
 		w := waits[a.Output]
 		s.update(a.Output, func(rec *record) {
-			rec.Wait, rec.Approval = nil, &approval{Deletes: min(a.Deletes, w.Deletes), Through: w.Through, Complete: w.Deletes > 0 && a.Deletes >= w.Deletes}
+			writes := min(*cmp.Or(a.Writes, &w.Writes), w.Writes)
+			rec.Wait, rec.Approval = nil, &decide.Approval{
+				Deletes: min(a.Deletes, w.Deletes), Writes: writes, Through: w.Through,
+				Complete: w.Deletes > 0 && a.Deletes >= w.Deletes, Absent: w.Absent > 0 && writes == w.Writes,
+			}
 			rec.request(true, now)
 		})
 	}
@@ -83,6 +89,7 @@ func (s *Scheduler) Record(v repair.Verified) {
 	equal, unproven := v.Verdict.IsEqual() && !v.StatusOnly, s.cfg.Marks.Unproven(v.Output) > 0
 	s.update(v.Output, func(r *record) {
 		r.Last, r.Time = v.Summary, time.Now().UTC()
+		writeTime(s.cfg.Marks, lastNote, latest(r.Time, readTime(s.cfg.Marks, lastNote)))
 		if r.Last.Reason = mark.Clip(omitFlagAdvice(v.Reason)); equal {
 			r.Wait, r.Stalls, r.Equal, r.Partial = nil, 0, r.Time, false
 			if v.Retained == 0 {
@@ -98,5 +105,11 @@ func (s *Scheduler) Record(v repair.Verified) {
 	})
 	if equal { // after the record, so that no write has neither guard
 		s.cfg.Marks.Trust(v.Output, v.Through)
+	}
+	if equal && v.Absent == 0 {
+		s.cfg.Marks.Complete(v.Output, v.Through)
+	}
+	if v.Verdict != repair.Skipped && !v.StatusOnly {
+		s.cfg.Marks.SetObstacles(v.Output, v.Through, v.Obstacles)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
 	"cdcd/internal/verify"
+	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 )
@@ -53,17 +54,20 @@ type run struct {
 	report    *verify.Report
 	wait      *status.RepairWait // set if the repair needs approval
 	unsettled atomic.Bool        // a batch was sent, and none has been confirmed since
-	confirmed bool               // the guards have permitted the repair
-	permitted mark.Serial        // the result of [mark.Recorder.Unproven] for which the repair is permitted
+	confirmed bool               // the repair has started
+
+	// A later guard of the marks stops the repair.
+	unproven, omitted mark.Serial
 }
 
 // execute calls verifyOutput, and stores the outcome unless ctx has ended.
 func (s *Scheduler) execute(ctx context.Context, j job, verifyOutput func(context.Context, *run) error) {
-	r := &run{Scheduler: s, job: j, started: time.Now(), before: s.load(j.output), marks: s.cfg.Marks.MarksOf(j.output)}
-	r.repairs = s.cfg.Policy.Auto && !r.before.isHalted() || r.before.Request.Repair
+	r := &run{Scheduler: s, job: j, started: time.Now(), before: s.load(j.output), marks: s.cfg.Marks.MarksOf(j.output), omitted: s.cfg.Marks.Omitted(j.output)}
+	r.repairs = (s.cfg.Policy.Auto || r.before.Wait != nil) && !r.before.isHalted() || r.before.Request.Repair
 	log := s.cfg.Logger.With(zap.Stringer("output", j.output))
 	r.showProgress(verify.Progress{Step: verify.Waiting})
 	defer s.progress.Store(nil)
+	s.tables.watch(j.output.Table, time.Time{})
 
 	var stack string
 	err := panics.Supervise(ctx, unwindTimeout, func(ctx context.Context) error { return verifyOutput(ctx, r) }, func(e *panics.Error) { stack = e.Stack })
@@ -131,8 +135,11 @@ func (r *run) recordResult(rec *record, through mark.Serial) {
 	now := time.Now().UTC()
 	if r.repairs {
 		rec.pause(r.marks, r.started, now)
-		if (r.confirmed || r.wait != nil) && !r.hasLaterRequest(rec) { // that request may be an approval
-			rec.Wait = r.wait
+		if (r.wait != nil || r.confirmed || r.report.Results[0].NeedsNoRepair()) && !r.hasLaterRequest(rec) { // that request may be an approval
+			rec.Wait, rec.All = r.wait, r.wait != nil && r.before.coversAll()
+		}
+		if rec.Checked = (time.Time{}); rec.Wait != nil {
+			rec.Checked = r.started.UTC()
 		}
 		if r.wait != nil { // the wait has its own remedy
 			rec.Last.Reason = ""
@@ -163,23 +170,17 @@ func (r *run) recordResult(rec *record, through mark.Serial) {
 // confirm implements [verify.Options.Confirm].
 func (r *run) confirm(_ context.Context, report *verify.Report) (bool, error) {
 	result := report.Results[0]
-	if reason := r.cfg.Node.ListWriters().ExplainShared(r.cfg.Connector, result.Topic); reason != "" {
-		result.Repairable, result.RepairRefused = 0, reason
-		return false, nil
+	if d := result.Decision; d.Action == decide.Wait {
+		r.wait = &status.RepairWait{
+			Reason: d.Reason, Deletes: d.Plan.Deletes, Writes: d.Plan.Adds + d.Plan.Overwrites, Adds: d.Plan.Adds, Absent: d.Plan.Absent,
+			LiveKeys: result.LiveKeys(), Through: r.unproven,
+		}
+		if r.wait.Since = time.Now().UTC(); r.before.Wait != nil {
+			r.wait.Since = earliest(r.wait.Since, r.before.Wait.Since)
+		}
 	}
-	p := proposal{
-		Effect: result.Effect, marks: r.cfg.Marks.MarksOf(r.output), unproven: r.cfg.Marks.Unproven(r.output),
-		historyStart: r.cfg.Marks.HistoryStart(), exclusive: r.isExclusive(r.output, result.Topic),
-	}
-	if len(p.marks) == 0 && !result.HasDifferences() && !r.before.Request.Repair { // DDL that changes no value has outdated the records
-		return false, nil
-	}
-	if reason := p.explainWait(&r.before, r.cfg.Policy.MaxDeletes, time.Now()); reason != "" {
-		r.wait = &status.RepairWait{Reason: reason, Deletes: p.Deletes, Writes: result.Repairable - p.Deletes, LiveKeys: p.LiveKeys, Through: p.unproven}
-		return false, nil
-	}
-	r.confirmed, r.permitted = true, p.unproven
-	return true, nil
+	r.confirmed = r.wait == nil
+	return r.confirmed, nil
 }
 
 // Tables implements [verify.Daemon].

@@ -13,6 +13,7 @@ import (
 	"cdcd/internal/mark"
 	"cdcd/internal/test/env/virtual"
 	"cdcd/internal/verify"
+	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 )
@@ -22,7 +23,7 @@ type oneTopic struct{ changeTopics }
 
 func (oneTopic) Topic(*schema.Table, mark.Output) string { return "all" }
 
-func (oneTopic) Unverifiable(*schema.Table, mark.Output) string { return "" }
+func (oneTopic) Traits(*schema.Table, mark.Output) mark.Traits { return mark.Traits{} }
 
 // playStep applies an event to table a, or captures a list of tables.
 func playStep(t *testing.T, s *Scheduler, step string) {
@@ -31,6 +32,8 @@ func playStep(t *testing.T, s *Scheduler, step string) {
 	switch step {
 	case "begin":
 		marks.BeginHistory()
+	case "month":
+		virtual.Sleep(maxFormerAge)
 	case "create-b":
 		s.NoteCreated(&schema.Table{ID: outputNamed("b").Table})
 	case "distrust":
@@ -58,33 +61,35 @@ func playStep(t *testing.T, s *Scheduler, step string) {
 	}
 }
 
-func TestConfirm_ChecksOriginOfKeys(t *testing.T) {
-	const shared = "may have shared the topic"
-	limit, _ := repair.ParseDeleteLimit(repair.DefaultDeleteLimit)
+func TestGuards_CheckOriginOfKeys(t *testing.T) {
+	const shared, otherDatabase = "may have shared the topic", "another database"
+	limit, _ := repair.ParseLimit(repair.DefaultLimit)
 	for steps, want := range map[string]string{
-		"tables=a":                                            "",
-		"tables=a tables= tables=a":                           "",
-		"tables=b tables= tables=a":                           shared,
-		"tables=a tables=b tables=a":                          shared,
-		"tables=ab tables=a tables= tables=a":                 shared,
-		"tables=ab equal tables=a":                            shared,
-		"tables=ab tables=a equal":                            "",
-		"tables=ab tables=a retained":                         shared,
-		"tables=ab tables=a operator":                         shared,
-		"tables=ab tables=a approve":                          "",
-		"tables=ab tables=a approve-some":                     shared,
-		"tables=a create-b tables=a":                          shared,
-		"tables=a distrust retained tables= tables=a":         otherDatabase,
-		"tables=a distrust retained approve tables= tables=a": otherDatabase,
-		"begin tables=a":                                      otherDatabase,
-		"begin tables=a equal":                                "",
-		"begin tables=a approve":                              "",
-		"tables=a equal begin":                                otherDatabase,
-		"tables=a retained":                                   "",
-		"tables=a distrust equal":                             "",
-		"tables=a distrust operator":                          otherDatabase,
-		"tables=a distrust retained":                          otherDatabase,
-		"tables=a distrust retained equal":                    "",
+		"tables=a":                                               "",
+		"tables=a tables= tables=a":                              "",
+		"tables=b tables= tables=a":                              shared,
+		"tables=a tables=b tables=a":                             shared,
+		"tables=ab tables=a tables= tables=a":                    shared,
+		"tables=ab equal tables=a":                               shared,
+		"tables=ab tables=a equal":                               "",
+		"tables=ab tables=a retained":                            shared,
+		"tables=ab tables=a operator":                            shared,
+		"tables=ab tables=a approve":                             "",
+		"tables=ab tables=a approve-some":                        shared,
+		"tables=a create-b tables=a":                             shared,
+		"tables=a distrust retained tables= tables=a":            otherDatabase,
+		"tables=a distrust retained approve tables= tables=a":    otherDatabase,
+		"begin tables=a":                                         otherDatabase,
+		"begin tables=a equal":                                   "",
+		"begin tables=a approve":                                 "",
+		"tables=a equal begin":                                   otherDatabase,
+		"tables=a retained":                                      "",
+		"tables=a distrust equal":                                "",
+		"tables=a distrust operator":                             otherDatabase,
+		"tables=a distrust retained":                             otherDatabase,
+		"tables=a distrust tables= month tables= tables=a":       otherDatabase,
+		"tables=a distrust tables= month tables= tables=a equal": "",
+		"tables=a distrust retained equal":                       "",
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := New(Config{
@@ -94,16 +99,15 @@ func TestConfirm_ChecksOriginOfKeys(t *testing.T) {
 			s.NoteFirstStart()
 			s.Attach(Session{})
 			s.cfg.Marks.SetTopic("all", "identity")
-			found := &verify.Result{Topic: "all", Repairable: 5, Effect: verify.Effect{Deletes: 5, LiveKeys: 10, Anonymous: true, Oldest: time.Now()}}
+			found := decide.Situation{Found: decide.Counts{decide.Extra: 5}, Topic: decide.Topic{LiveKeys: 10, Anonymous: true, OldestDeleted: time.Now()}}
 			for step := range strings.FieldsSeq(steps) {
 				virtual.Sleep(time.Second)
 				playStep(t, s, step)
 			}
 			r := &run{Scheduler: s, job: job{output: outputNamed("a")}, before: s.load(outputNamed("a"))}
-			r.before.Request.Repair = true
-			confirmed, err := r.confirm(t.Context(), &verify.Report{Results: []*verify.Result{found}})
-			if err != nil || confirmed != (want == "") || !confirmed && !strings.Contains(r.wait.Reason, want) {
-				t.Errorf("%s: got %+v, %v; want %q", steps, r.wait, err, want)
+			found.Guards = new(r.guards("all"))
+			if d := found.Decide(); (d.Action == decide.Run) != (want == "") || !strings.Contains(d.Reason, want) {
+				t.Errorf("%s: got %+v, want %q", steps, d, want)
 			}
 		})
 	}
@@ -134,5 +138,30 @@ func TestRecordResult_KeepsUnverifiableMarksDue(t *testing.T) {
 		if rec.Handled != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, rec.Handled, c.want)
 		}
+	}
+}
+
+func TestPruneRecords_ExpiresGuardsOfAbsentTables(t *testing.T) {
+	for steps, want := range map[string]int{
+		"tables=a equal tables=":                                            0,
+		"tables=a distrust tables= tables=":                                 2,
+		"tables=a distrust tables= month tables=":                           0,
+		"tables=a distrust tables= month tables=a tables= tables=":          2,
+		"tables=a distrust retained tables= month tables=":                  0,
+		"tables=a distrust retained tables= tables=a month tables= tables=": 1,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := New(Config{Marks: mark.NewRecorder(mark.Config{Scope: oneTopic{}, Logger: zap.NewNop()})})
+			for step := range strings.FieldsSeq(steps) {
+				virtual.Sleep(time.Second)
+				playStep(t, s, step)
+			}
+			if got := len(s.cfg.Marks.Guarded()) + len(s.cfg.Marks.Notes(recordNote+"/")); got != want {
+				t.Errorf("%s: got %d notes, want %d", steps, got, want)
+			}
+			if strings.Contains(steps, "equal") && s.Summary().Last.IsZero() {
+				t.Errorf("%s: the time of the last verification is lost", steps)
+			}
+		})
 	}
 }

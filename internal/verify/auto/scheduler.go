@@ -70,6 +70,7 @@ type Scheduler struct {
 	attached atomic.Pointer[attachment]
 	surveyed atomic.Pointer[survey]
 	progress atomic.Pointer[status.VerificationProgress] // nil between runs
+	tables   changeWatch
 
 	mu sync.Mutex // serializes the changes of notes
 }

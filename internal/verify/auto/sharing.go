@@ -18,7 +18,8 @@ const (
 	fromFirstStart = "first"
 	// writerPrefix and a topic name the note that holds its soleWriter.
 	writerPrefix = "verify-writer/"
-	// maxFormerAge limits the note of a formerly shared topic that has no output, and none of the connector's records.
+	// maxFormerAge limits the notes of an absent table, and that of a formerly shared topic that has no output
+	// and none of the connector's records.
 	maxFormerAge = 30 * 24 * time.Hour
 )
 
@@ -68,7 +69,7 @@ func (s *Scheduler) noteSharing(now time.Time) {
 		}
 	}
 	if s.cfg.Marks.Note(watchedNote) == "" {
-		s.cfg.Marks.SetNote(watchedNote, now.UTC().Format(time.RFC3339Nano))
+		writeTime(s.cfg.Marks, watchedNote, now)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cdcd/internal/base/message"
+	"cdcd/internal/health/humanize"
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
 )
@@ -19,7 +20,7 @@ func summarize(connector string, outputs []status.Verification) (s status.Verifi
 		}
 		if v.Wait != nil {
 			if s.Waiting++; waiting == "" {
-				waiting = "the repair of " + v.Output.String() + " needs approval, because " + v.Wait.Reason + "; run cdcd marks approve " + message.ShellWord(connector)
+				waiting = "the repair of " + v.Output.String() + " needs approval, because " + v.Wait.Reason + "; it would " + humanize.Plan(v.Wait.Counts()) + "; run cdcd marks approve " + message.ShellWord(connector)
 			}
 		}
 		if v.Error != "" {
@@ -46,6 +47,7 @@ func (s *Scheduler) Summary() *status.VerificationSummary {
 		}
 		summary.Repairing = s.attached.Load() != nil && !v.repairs.IsZero() && !v.needsOperator && (running != nil || time.Since(v.repairs) < maxIdle)
 	}
+	summary.Last = latest(summary.Last, readTime(s.cfg.Marks, lastNote))
 	summary.AutoRepair, summary.IntervalSeconds, summary.Running = s.cfg.Policy.Auto, s.cfg.Policy.Interval.Seconds(), running
 	if summary == (status.VerificationSummary{}) {
 		return nil
@@ -71,7 +73,7 @@ func (s *Scheduler) List() (list status.VerificationList, ok bool) {
 	}
 	list.VerificationSummary = summarize(s.cfg.Connector, list.Outputs)
 	if live := s.Summary(); live != nil {
-		list.AutoRepair, list.Repairing, list.Running = live.AutoRepair, live.Repairing, live.Running
+		list.AutoRepair, list.Repairing, list.Running, list.Last = live.AutoRepair, live.Repairing, live.Running, latest(list.Last, live.Last)
 		list.IntervalSeconds, list.OverdueSeconds = live.IntervalSeconds, live.OverdueSeconds
 	}
 	return list, true

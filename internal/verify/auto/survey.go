@@ -9,6 +9,7 @@ import (
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
 	"cdcd/internal/verify/repair"
+	"cdcd/schema"
 )
 
 // survey describes all outputs. It is immutable.
@@ -56,6 +57,10 @@ func (s *surveyor) refresh(now time.Time) (_ *survey, outdated bool) {
 	s.noteSharing(now)
 	notes, since, marks := s.cfg.Marks.Notes(recordNote+"/"), s.readScheduleStart(now), s.cfg.Marks.Len()
 	var plans []outputPlan
+	watched := map[schema.ID]bool{}
+	if running := s.progress.Load(); running != nil {
+		watched[running.Output.Table] = true
+	}
 	if s.cfg.Policy.IsEnabled() || len(notes) > 0 {
 		marked, known := map[mark.Output]time.Time{}, map[mark.Output]time.Time{}
 		for _, o := range s.listOutputs() {
@@ -63,11 +68,13 @@ func (s *surveyor) refresh(now time.Time) (_ *survey, outdated bool) {
 			at := s.observe(o, parseRecord(notes[name]), since, now)
 			marked[o], known[o], marks = at.marked, at.known, marks-len(at.marks)
 			plans = append(plans, s.planOutput(&at))
+			watched[o.Table] = watched[o.Table] || at.Wait != nil
 			delete(notes, name)
 		}
 		s.marked, s.known = marked, known
-		s.pruneRecords(notes, now)
 	}
+	s.pruneRecords(notes, now)
+	s.tables.retain(watched)
 	s.changes, s.began, s.took, s.hasOrphans = changes, now, time.Since(now), marks > 0
 	s.publish(plans)
 	return s.last, false
@@ -119,6 +126,12 @@ func (s *surveyor) observe(o mark.Output, r record, since, now time.Time) situat
 			at.marked = now.Add(quietPeriod - maxDelay)
 		}
 	}
+	if r.Wait != nil {
+		at.changed = s.tables.watch(o.Table, now) // an earlier owner may have published changes
+	}
+	if !r.Gone.IsZero() {
+		s.update(o, func(r *record) { r.Gone = time.Time{} })
+	}
 	if r.Wait != nil && len(at.marks) == 0 { // they were dismissed
 		at.Wait = nil
 		s.update(o, func(r *record) {
@@ -136,11 +149,8 @@ func (s *Scheduler) readScheduleStart(now time.Time) time.Time {
 		s.cfg.Marks.SetNote(scheduleNote, "")
 		return now
 	}
-	since, err := time.Parse(time.RFC3339Nano, s.cfg.Marks.Note(scheduleNote))
-	if err != nil {
-		since = now
-		s.cfg.Marks.SetNote(scheduleNote, now.UTC().Format(time.RFC3339Nano))
-	}
+	since := cmp.Or(readTime(s.cfg.Marks, scheduleNote), now)
+	writeTime(s.cfg.Marks, scheduleNote, since)
 	return since
 }
 
@@ -151,19 +161,6 @@ func (s *Scheduler) listOutputs() (outputs []mark.Output) {
 	}
 	slices.SortFunc(outputs, mark.Output.Compare)
 	return outputs
-}
-
-// pruneRecords deletes the records of former outputs, unless they limit deletes.
-func (s *Scheduler) pruneRecords(notes map[string]string, now time.Time) {
-	for name, note := range notes {
-		switch r := parseRecord(note); {
-		case s.cfg.Marks.HasOutput(r.Output):
-		case r.recentDeletes(now) == 0 && !r.Proven.Before(r.Doubted):
-			s.cfg.Marks.SetNote(name, "")
-		case r.Request.exists(): // it must not apply to a later table of that name
-			s.update(r.Output, func(r *record) { r.Request, r.Approval = request{}, nil })
-		}
-	}
 }
 
 // job is an output that is due.

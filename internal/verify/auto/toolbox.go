@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cdcd/connector/config"
+	"cdcd/internal/mark"
 	"cdcd/internal/verify"
 	"cdcd/internal/verify/topic"
 )
@@ -95,14 +96,14 @@ func (t *tools) newOptions(r *run, session Session) verify.Options {
 		// A verification that has finished since a checkpoint makes it obsolete.
 		Identity: fmt.Sprint(r.cfg.Identity, t.config.Format.LegacyKeys, r.before.Time.UnixMicro()),
 		Config:   &t.config, Daemon: r, Topics: t.topics, WorkDir: r.cfg.Node.workDir(r.trigger.isBackground()), Throttle: r.cfg.Throttle, Timeout: requestTimeout,
-		Unattended: &verify.Unattended{Output: r.output, Cache: &t.outputs, Quota: &r.cfg.Node.quota, Pace: t.pacer.wait, ProducerID: session.ProducerID},
+		Unattended: &verify.Unattended{
+			Output: r.output, All: r.before.coversAll(), Cache: &t.outputs, Quota: &r.cfg.Node.quota, Pace: t.pacer.wait, ProducerID: session.ProducerID,
+			Marks: func() []mark.Mark { return r.cfg.Marks.MarksOf(r.output) }, Guards: r.guards,
+		},
 		Progress: func(p verify.Progress) {
 			followThrottle()
 			r.showProgress(p)
 		},
-	}
-	if r.before.Partial || session.OmittedRows && r.output.Contract == "" && r.before.Equal.IsZero() {
-		options.Unattended.MissingUnknown = "the row may have expired or been omitted under earlier settings"
 	}
 	if r.repairs {
 		options.Confirm = r.confirm

@@ -9,6 +9,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/internal/verify/decode"
 	"cdcd/internal/verify/rows"
 	"cdcd/schema"
@@ -29,6 +30,10 @@ type Output struct {
 	Eventful bool
 	// RepairRefusal is the reason why it cannot be repaired, or "".
 	RepairRefusal string
+	// CanDelete is true if an operator can delete the keys without a row despite either refusal.
+	CanDelete bool
+	// Filtered is true if a filter can drop a row whose earlier values it has published.
+	Filtered bool
 	// MissingUnknown and ExtraUnknown are the reasons, if any, why a row without a record and a
 	// record without a row do not prove a fault.
 	MissingUnknown, ExtraUnknown string
@@ -55,9 +60,11 @@ type Output struct {
 // rejectedTopic receives the rows that cannot be encoded. It is not a valid topic name.
 const rejectedTopic = "(rejected)"
 
-// Outputs returns the outputs of a connector. tables holds all current definitions, and versions
-// the stored schema history. The connections to schema registries are closed when ctx ends.
-func Outputs(ctx context.Context, cfg *config.Config, tables, versions []*schema.Table) ([]*Output, error) {
+// Analyzer finds the outputs of a connector's tables. It is safe for concurrent use.
+type Analyzer struct{ kinds []Output } // the change topic and each contract, without a table
+
+// NewAnalyzer contacts no server. The connections to schema registries are closed when ctx ends.
+func NewAnalyzer(ctx context.Context, cfg *config.Config) (*Analyzer, error) {
 	offline := cfg.Format
 	offline.Skip, offline.Counted, offline.DeadLetterTopic = nil, false, rejectedTopic
 	keys, values, err := decode.Open(ctx, &offline)
@@ -66,23 +73,44 @@ func Outputs(ctx context.Context, cfg *config.Config, tables, versions []*schema
 	}
 	context.AfterFunc(ctx, keys.Close)
 	context.AfterFunc(ctx, values.Close)
-	var outputs []*Output
-	past := indexHistory(versions)
+	a := &Analyzer{}
 	for _, c := range append([]*contract.Contract{nil}, cfg.Format.Contracts...) {
-		base := Output{Name: event.ChangeTopicOnly, cfg: cfg, contract: c, keys: keys, values: values}
+		kind := Output{Name: event.ChangeTopicOnly, cfg: cfg, contract: c, keys: keys, values: values}
 		offline.Contracts, offline.HasChangeTopic = nil, func(schema.ID) bool { return c == nil }
 		if c != nil {
-			base.Name, offline.Contracts = c.Topic, []*contract.Contract{c}
+			kind.Name, offline.Contracts = c.Topic, []*contract.Contract{c}
 		}
-		base.offline = new(offline)
-		if base.encoder, err = format.NewEncoder(offline); err != nil {
+		kind.offline = new(offline)
+		if kind.encoder, err = format.NewEncoder(offline); err != nil {
 			return nil, err
 		}
+		a.kinds = append(a.kinds, kind)
+	}
+	return a, nil
+}
+
+// Output returns one output of t, without regard to its history and to other tables. name is an [Output.Name].
+func (a *Analyzer) Output(t *schema.Table, name string) *Output {
+	i := slices.IndexFunc(a.kinds, func(o Output) bool { return o.Name == name })
+	if i < 0 {
+		return &Output{Table: t, Name: name, Refusal: "the connector has no such contract"}
+	}
+	return a.kinds[i].analyze(t, lineage{})
+}
+
+// Outputs returns the outputs of a connector. tables holds all current definitions, and versions
+// the stored schema history. The connections to schema registries are closed when ctx ends.
+func Outputs(ctx context.Context, cfg *config.Config, tables, versions []*schema.Table) ([]*Output, error) {
+	a, err := NewAnalyzer(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	var outputs []*Output
+	past := indexHistory(versions)
+	for _, kind := range a.kinds {
 		for _, t := range tables {
-			if o := base; t.IsTable() && o.publishes(t.ID) {
-				o.Table, o.lineage = t, past.lineage(t.ID)
-				o.analyze()
-				outputs = append(outputs, &o)
+			if t.IsTable() && kind.publishes(t.ID) {
+				outputs = append(outputs, kind.analyze(t, past.lineage(t.ID)))
 			}
 		}
 	}
@@ -99,14 +127,30 @@ func (o *Output) publishes(id schema.ID) bool {
 
 func (o *Output) hasOverride() bool { return o.cfg.Snapshot.Select(o.Table.ID) != "" }
 
-// analyze sets the fields that do not depend on other outputs.
-func (o *Output) analyze() {
-	s, err := o.describe(o.Table)
+// HasKeys reports whether the record keys can be compared with the rows, even if the values cannot.
+func (o *Output) HasKeys() bool { return o.Key != nil }
+
+// IsShared reports whether another table of the connector writes to the topic.
+func (o *Output) IsShared() bool { return o.shared }
+
+// KeySpace returns the constants of the record key, which distinguish it from those of other tables.
+func (o *Output) KeySpace() string {
+	if !o.HasKeys() {
+		return ""
+	}
+	return tableIdentity(o.current.key.markers)
+}
+
+// analyze returns a copy of kind for a table, with the fields that do not depend on other outputs.
+func (kind *Output) analyze(t *schema.Table, past lineage) *Output {
+	o := new(*kind)
+	o.Table, o.lineage = t, past
+	s, err := o.describe(t)
 	if o.current = s; len(s.topics) == 1 {
 		o.Topic = s.topics[0]
 	}
 	switch {
-	case o.cfg.Filter.Signals(o.Table.ID):
+	case o.cfg.Filter.Signals(t.ID):
 		err = errSignal
 	case err != nil:
 	case !o.cfg.Snapshot.Streams():
@@ -115,8 +159,8 @@ func (o *Output) analyze() {
 		err = errors.New("several rows can have the same record key, because key.converter omits a part of its value")
 	}
 	if err != nil {
-		o.Refusal, o.Eventful = err.Error(), errors.Is(err, errOutbox) || errors.Is(err, errSignal) || errors.Is(err, errStream)
-		return
+		o.Refusal, o.Eventful = err.Error(), errors.Is(err, ErrOutbox) || errors.Is(err, errSignal) || errors.Is(err, errStream)
+		return o
 	}
 	for _, f := range s.key.fields {
 		k := rows.KeyField{Column: f.column, Schema: f.schema}
@@ -125,20 +169,22 @@ func (o *Output) analyze() {
 		}
 		o.Key = append(o.Key, k)
 	}
-	o.RepairExcluded = o.cfg.Filter.OutlivesRows(o.Table.ID)
+	o.Refusal, o.Filtered, o.RepairExcluded = s.lacksChanges, s.filtered, o.cfg.Filter.OutlivesRows(t.ID)
 	o.MissingUnknown, o.RetainsKeys = o.explainMissing(), o.RepairExcluded
-	switch {
-	case !s.tombstones && !s.deleteRecords:
+	if !s.tombstones && !s.deleteRecords {
 		o.RetainsKeys, o.ExtraUnknown = true, "the connector does not publish deletes for this key"
-	case s.filtered:
-		o.ExtraUnknown = "a filter may have dropped the last change of this key"
 	}
-	if o.Table.Engine != "" {
+	switch {
+	case t.Engine != "":
 		o.RepairRefusal = "a repair requires an InnoDB table"
+	case o.contract != nil && len(o.contract.Sources) > 1:
+		o.RepairRefusal = "the contract has several tables"
+	case o.hasOverride():
+		o.RepairRefusal, o.CanDelete = "a repair would publish rows or values that snapshot.select.statement.overrides omits", true
+	default:
+		o.RepairRefusal, o.CanDelete = o.Refusal, true
 	}
-	if o.hasOverride() {
-		o.RepairRefusal = "a repair would publish rows or values that snapshot.select.statement.overrides omits"
-	}
+	return o
 }
 
 func (o *Output) explainMissing() string {
@@ -153,21 +199,19 @@ func (o *Output) explainMissing() string {
 		return fmt.Sprintf("snapshot.mode=%s does not publish existing rows", snapshot.Mode)
 	case !snapshot.Table(o.Table.ID):
 		return "snapshot.include.collection.list omits the table"
-	case len(o.lineage.formerNames) > 0:
-		return fmt.Sprintf("the row may not have changed since the table was renamed from %s", o.lineage.formerNames[0])
 	}
 	return ""
 }
 
 // separateSharedTopics makes each output ignore the records of other tables in its topic, and
-// refuses it if these are not recognizable.
+// refuses it if these are not recognizable. A repair needs keys that name their table.
 func separateSharedTopics(outputs []*Output) {
 	type identity struct{ topic, key, value string }
 	tables, sameKeys, sameRecords := map[string]int{}, map[identity]int{}, map[identity]int{}
 	identities := make([]identity, len(outputs))
 	for i, o := range outputs {
-		if s := o.current; o.Refusal == "" {
-			identities[i] = identity{o.Topic, tableIdentity(s.key.markers), tableIdentity(s.tableMarkers)}
+		if o.HasKeys() {
+			identities[i] = identity{o.Topic, o.KeySpace(), tableIdentity(o.current.tableMarkers)}
 		}
 		for _, topic := range o.current.topics {
 			tables[topic]++
@@ -176,7 +220,7 @@ func separateSharedTopics(outputs []*Output) {
 		}
 	}
 	for i, o := range outputs {
-		if o.Refusal != "" {
+		if !o.HasKeys() {
 			continue
 		}
 		id, s := identities[i], o.current
@@ -190,11 +234,13 @@ func separateSharedTopics(outputs []*Output) {
 			continue
 		}
 		s.restrictTruncates()
-		o.RepairRefusal = fmt.Sprintf("other tables also write to topic %s", o.Topic)
-		o.sharesKeys = id.key == "" || sameKeys[identity{id.topic, id.key, ""}] > 1
-		if o.sharesKeys && (id.value == "" || sameRecords[id] > 1) {
+		if o.sharesKeys = id.key == "" || sameKeys[identity{id.topic, id.key, ""}] > 1; !o.sharesKeys {
+			continue
+		}
+		o.RepairRefusal, o.CanDelete = mark.SharedKeys+o.Topic, false
+		if id.value == "" || sameRecords[id] > 1 {
 			o.Refusal = o.RepairRefusal + ", and neither the key nor the value names the table"
-		} else if o.sharesKeys && !s.deleteRecords {
+		} else if !s.deleteRecords {
 			o.ExtraUnknown = cmp.Or(o.ExtraUnknown, "the tombstones in the shared topic do not name their table")
 		}
 	}

@@ -19,7 +19,7 @@ func TestOutputs_Limits(t *testing.T) {
 	for name, c := range map[string]struct {
 		properties, ddl                 string
 		refusal, repair, missing, extra string
-		eventful                        bool
+		eventful, filtered              bool
 	}{
 		"plain":               {},
 		"outbox":              {properties: "o:type=EventRouter", ddl: outbox, refusal: "outbox", eventful: true},
@@ -44,24 +44,25 @@ func TestOutputs_Limits(t *testing.T) {
 		"route by rare value": {properties: "c:type=ContentBasedRouter;c:language=jsr223.groovy;c:topic.expression=value.after.qty > 5 ? value.after.name : null", refusal: "several topics"},
 		"partition by key":    {properties: partition + "change.id"},
 		"partition by value":  {properties: partition + "change.name", refusal: "partition"},
-		"skipped updates":     {properties: "skipped.operations=u", refusal: "skipped.operations"},
+		"skipped updates":     {properties: "skipped.operations=u", refusal: "skipped.operations", repair: "skipped.operations"},
 		"skipped deletes":     {properties: "skipped.operations=d", extra: "deletes"},
 		"dropped deletes":     {properties: deleteMode + "drop", extra: "deletes"},
 		"unmarked deletes":    {properties: deleteMode + "rewrite;x:type=ReplaceField$Value;x:exclude=__deleted", extra: "deletes"},
 		"filter by key":       {properties: filter + "key.id > 5"},
-		"filter by value":     {properties: filter + "value.op == 'd' || key.id == 1 || value.after.qty > 5", extra: "filter"},
-		"filter by operation": {properties: filter + "value.op != 'u'", refusal: "op=u"},
-		"filter by old row":   {properties: filter + "value.after.qty == 1 || value.before?.qty == 2", refusal: "a filter depends"},
-		"filter by time":      {properties: filter + "key.id == 1 || value.source.ts_ms > 5", refusal: "a filter depends"},
+		"filter by value":     {properties: filter + "value.op == 'd' || key.id == 1 || value.after.qty > 5", filtered: true},
+		"filter by operation": {properties: filter + "value.op != 'u'", refusal: "op=u", repair: "op=u"},
+		"filter by old row":   {properties: filter + "value.after.qty == 1 || value.before?.qty == 2", refusal: "a filter depends", repair: "a filter depends"},
+		"filter by time":      {properties: filter + "key.id == 1 || value.source.ts_ms > 5", refusal: "a filter depends", repair: "a filter depends"},
 		"only changes":        {properties: "c:type=ExtractChangedRecordState;c:header.unchanged.name=h;" + unwrap + "u:drop.fields.header.name=h", refusal: "depend on the change"},
 		"no columns":          {properties: "x:type=ExtractField$Value;x:field=source", refusal: "no column"},
 		"no stream":           {properties: "snapshot.mode=initial_only", refusal: "no changes"},
 		"no snapshot":         {properties: "snapshot.mode=no_data", missing: "snapshot.mode"},
 		"override":            {properties: override, repair: "overrides", missing: "overrides"},
 		"MyISAM":              {ddl: orders + " ENGINE=MyISAM", repair: "InnoDB"},
-		"renamed":             {ddl: "CREATE TABLE u (id INT PRIMARY KEY);RENAME TABLE u TO t", missing: "renamed from d.u"},
+		"renamed":             {ddl: "CREATE TABLE u (id INT PRIMARY KEY);RENAME TABLE u TO t"},
 		"replaced":            {ddl: twoTables + ";RENAME TABLE t TO old, u TO t"},
 		"shared":              {properties: mergeTopics, ddl: twoTables, repair: "other tables"},
+		"shared, own keys":    {properties: "s:type=ByLogicalTableRouter;s:topic.regex=.*;s:topic.replacement=all", ddl: twoTables},
 		"shared tombstones":   {properties: mergeTopics + unwrap + "u:add.fields=table", ddl: twoTables, repair: "other tables", extra: "tombstones"},
 		"shared anonymously":  {properties: mergeTopics + unwrap, ddl: twoTables, refusal: "names the table", repair: "other tables"},
 	} {
@@ -75,8 +76,8 @@ func TestOutputs_Limits(t *testing.T) {
 					t.Errorf("%s is %q, want %q", field, got, want)
 				}
 			}
-			if o.Eventful != c.eventful {
-				t.Errorf("Eventful is %v", o.Eventful)
+			if o.Eventful != c.eventful || o.Refusal == "" && o.Filtered != c.filtered {
+				t.Errorf("Eventful is %v, and Filtered is %v", o.Eventful, o.Filtered)
 			}
 		})
 	}

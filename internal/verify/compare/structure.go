@@ -1,13 +1,13 @@
 package compare
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 
 	"cdcd/connector/layout"
 	"cdcd/event"
-	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 	"cdcd/sink/shape"
 	"cdcd/sink/transform"
@@ -15,12 +15,14 @@ import (
 
 // Reasons for which an output holds events instead of the state of rows.
 var (
-	errOutbox = errors.New("the table is an outbox, whose records are events instead of rows")
+	ErrOutbox = errors.New("the table is an outbox, whose records are events instead of rows")
 	errSignal = errors.New("the table is the connector's signal table")
-	errStream = errors.New(repair.EventStream)
+	errStream = errors.New("the contract is an event stream, in which a key does not identify a row")
 )
 
-var errRoutedByValue = errors.New(repair.RoutedByValue)
+var errRoutedByValue = errors.New("a transform chooses the topic for each record, so a row's records can be in several topics")
+
+const dropsOperation = "a transform drops the records with op=%c"
 
 // structure describes the records that an output has for one table version.
 type structure struct {
@@ -31,6 +33,8 @@ type structure struct {
 	snapshotKey *shape.Node
 	// tableMarkers are the fields of the value that hold source.db and source.table.
 	tableMarkers []marker
+
+	lacksChanges string // the reason why a key's last record need not be its row, or ""
 
 	filtered      bool // a filter reads a column outside the key
 	tombstones    bool // every delete produces a null value
@@ -95,6 +99,7 @@ func (o *Output) describeChangeTopic(s *structure) error {
 	if err := s.findTopic(upserts); err != nil {
 		return err
 	}
+	upserts = slices.DeleteFunc(upserts, func(k change) bool { return len(k.Branches) == 0 })
 	insert := upserts[0].Branches[0]
 	s.key, s.value, s.shortens = t.selectFields(insert.Key), t.selectFields(insert.Value), upserts[0].Shortens
 	s.key.markers = keyMarkers(insert.Key)
@@ -133,15 +138,17 @@ func (s *structure) findTopic(upserts []change) error {
 	for _, k := range upserts {
 		switch {
 		case k.Outbox:
-			return errOutbox
+			return ErrOutbox
 		case len(k.Errors) > 0:
 			return k.Errors[0]
 		case k.Incomplete:
 			return errors.New("the transforms have too many conditions to analyze")
 		case routedByValue || k.Routes || len(s.topics) > 1:
 			return errRoutedByValue
+		case len(k.Branches) == 0 && k.op == event.Update:
+			s.lacksChanges = fmt.Sprintf(dropsOperation, k.op)
 		case len(k.Branches) == 0:
-			return fmt.Errorf(repair.DropsOperation, k.op)
+			return fmt.Errorf(dropsOperation, k.op)
 		}
 	}
 	return nil
@@ -155,21 +162,35 @@ func (s *structure) checkKey() error {
 	preserves := func(i int) bool {
 		return slices.ContainsFunc(s.key.fields, func(f *field) bool { return f.column == i && f.distinct })
 	}
-	if !repair.IdentifiesRow(s.table, preserves) {
-		return errors.New(repair.AmbiguousKey)
+	if !identifiesRow(s.table, preserves) {
+		return errors.New("several rows can have the same record key, because it does not preserve the primary key or a unique index of NOT NULL columns")
 	}
 	return nil
 }
 
-// checkUpsert returns an error unless k publishes a row in the same way as an insert does.
+// identifiesRow reports whether a record key that preserves some columns of t identifies one row.
+func identifiesRow(t *schema.Table, preserves func(column int) bool) bool {
+	isMissing := func(i int) bool {
+		if i >= 0 && t.Columns[i].Implicit { // the same in all current rows
+			return false
+		}
+		return i < 0 || t.Columns[i].Nullable || !preserves(i)
+	}
+	isCovered := func(ix schema.Index) bool {
+		return ix.Unique && !ix.Expression && !slices.ContainsFunc(ix.Columns, func(name string) bool { return isMissing(t.Column(name)) })
+	}
+	return len(t.Key) > 0 && !slices.ContainsFunc(t.Key, isMissing) || slices.ContainsFunc(t.Indexes, isCovered)
+}
+
+// checkUpsert returns an error unless k publishes a row in the same way as an insert does, if at all.
 func (s *structure) checkUpsert(t *tracer, k, insert change) error {
 	if k.skipped {
-		return fmt.Errorf(repair.SkipsOperation, k.op)
+		s.lacksChanges = cmp.Or(s.lacksChanges, fmt.Sprintf("skipped.operations contains %c, so the topic lacks changes", k.op))
 	}
 	if k.Drops || insert.Drops {
 		in := t.trace(k.Conditions...)
 		if k.Drops != insert.Drops || !in.onlyRow() || !slices.Equal(in.columns, t.trace(insert.Conditions...).columns) {
-			return errors.New("a filter depends on the operation, the old row or the source metadata, so the topic lacks changes")
+			s.lacksChanges = cmp.Or(s.lacksChanges, "a filter depends on the operation, the old row or the source metadata, so the topic lacks changes")
 		}
 		s.filtered = s.filtered || !s.readsOnlyKey(in)
 	}

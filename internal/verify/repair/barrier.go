@@ -25,6 +25,8 @@ type BarrierRequest struct {
 	Differences []Difference `json:"differences,omitempty"`
 	// Verified records results for the connector's status.
 	Verified []Verified `json:"verified,omitempty"`
+	// Rows requests BarrierResponse.Rows for an output. It needs [Protocol] 5.
+	Rows mark.Output `json:"rows,omitzero"`
 	// Receipt requests BarrierResponse.Request for the signal with this ID.
 	Receipt string `json:"receipt,omitempty"`
 	// Release removes the receipt of the signal with this ID, as soon as the connector streams.
@@ -52,9 +54,20 @@ type BarrierResponse struct {
 	// Checkpoint is the [mark.Selector.Through] for a scan that starts now. It is set only if Reached is.
 	Checkpoint mark.Serial      `json:"checkpoint,omitempty"`
 	Request    *SnapshotRequest `json:"request,omitempty"`
+	Rows       Completeness     `json:"rows,omitempty"`
 	// WorkKey encrypts the work files of cdcd verify. A node adds it if the request has Checkpoint.
 	WorkKey string `json:"work_key,omitempty"`
 }
+
+// Completeness is what a connector knows about the rows that have no record in a topic.
+type Completeness string
+
+// The values of Completeness, besides "" for no knowledge.
+const (
+	Complete Completeness = "complete" // a verification found a record for every row, so the configuration explains none
+	Partial  Completeness = "partial"  // rows may have expired or been omitted under earlier settings
+	Declined Completeness = "declined" // an operator has cancelled a snapshot, or dismissed a mark
+)
 
 // IsSnapshotting reports whether a snapshot of an output is pending or running.
 func (r *BarrierResponse) IsSnapshotting(o mark.Output) bool {

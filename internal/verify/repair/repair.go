@@ -31,6 +31,10 @@ type Request struct {
 	// DeleteOnly publishes no row: a key whose row exists fails. The other keys get a bare tombstone if
 	// the connector drops or rejects their deletes. It needs [Protocol] 5.
 	DeleteOnly bool `json:"deleteOnly,omitempty"`
+
+	// These fields mean that the keys count toward a limit of the daemon's repairs.
+	LimitedDeletes bool `json:"-"`
+	LimitedWrites  bool `json:"-"`
 }
 
 // Key identifies a row.
@@ -42,8 +46,6 @@ type Key struct {
 	Record *Record `json:"record,omitempty"`
 	// KeepsRecord prevents the delete. The key then counts as absent. Release 0.3 rejects the field.
 	KeepsRecord bool `json:"keepsRecord,omitempty"`
-	// Deleted means that Record is already a delete, so cdcd.repair.max.deletes does not apply to another one.
-	Deleted bool `json:"-"`
 }
 
 // Record identifies a key in the topic.

@@ -35,12 +35,26 @@ type Summary struct {
 	Reason string `json:"reason,omitempty"`
 }
 
+// Plan counts the keys that a repair writes.
+type Plan struct {
+	Deletes    int64 `json:"deletes"`
+	Adds       int64 `json:"adds,omitempty"`
+	Overwrites int64 `json:"overwrites,omitempty"`
+	// Absent is the part of Adds that may have expired or been omitted on purpose.
+	Absent int64 `json:"absent,omitempty"`
+}
+
+// Keys returns the number of all keys.
+func (p Plan) Keys() int64 { return p.Deletes + p.Adds + p.Overwrites }
+
 // Verified reports a verification that has finished.
 type Verified struct {
 	Summary
 
 	Output  mark.Output `json:"output"`
 	Through mark.Serial `json:"through"` // the checkpoint that precedes the scan
+	// Obstacles describes the remaining marks that an ordinary repair cannot end. It needs [Protocol] 5.
+	Obstacles map[mark.Reason]mark.Obstacle `json:"obstacles,omitempty"`
 	// StatusOnly means that the result lifts no guard of repairs, because its sender may not approve one.
 	StatusOnly bool `json:"statusOnly,omitempty"`
 }

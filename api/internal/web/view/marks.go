@@ -37,7 +37,7 @@ func marks(p Page, d status.Detail) g.Node {
 		return h.Ul(key(string(group.Reason)), h.Class("entries"),
 			g.Map(group.Newest, func(m status.Mark) g.Node {
 				return h.Li(key(m.Output.String()), h.Class("heading"),
-					h.Div(describeMark(m), h.P(text(humanize.FixLabel(m.Mark)+" "), code(m.Fix))),
+					h.Div(describeMark(m), g.Map(humanize.Fix(m), func(s mark.Step) g.Node { return h.P(text(s.Text+" "), g.If(s.Command != "", code(s.Command))) })),
 					dismiss(Dismissal{Reason: m.Reason, Through: m.Serial}, "Dismiss…",
 						h.Span(h.Class("visually-hidden"), text(fmt.Sprintf(" %s (%s)", m.Output, m.Reason)))),
 				)

@@ -136,12 +136,16 @@ func (r *Renderer) ConfirmRun(p Page, name string, run Run) []byte {
 
 // ConfirmApproval renders the confirmation of the repair that waits in v.
 func (r *Renderer) ConfirmApproval(p Page, name string, v status.Verification) []byte {
+	var writes string
+	if seen := v.Wait.Approve(v.Output).Writes; seen != nil {
+		writes = fmt.Sprint("&writes=", *seen)
+	}
 	title := "Approve the repair of " + v.Output.String() + " in " + name + "?"
 	return r.renderPage(p, formLayout, title,
 		h.H1(text(title)),
 		message(v.Wait.Reason),
 		h.P(h.ID("effect"), h.B(g.Text(humanize.RepairEffect(v.Wait)))),
-		h.P(g.Text("Check that the connector reads the right database. Consumers receive the deletes, which cannot be undone.")),
-		postForm(fmt.Sprintf("%s&deletes=%d&through=%d", approvalURL(name, v.Output), v.Wait.Deletes, v.Wait.Through), confirmButtons(name, "danger", "Approve repair")),
+		h.P(g.Text("Check that the connector reads the right database. Consumers receive these records, which cannot be undone.")),
+		postForm(fmt.Sprintf("%s&deletes=%d&through=%d", approvalURL(name, v.Output), v.Wait.Deletes, v.Wait.Through)+writes, confirmButtons(name, "danger", "Approve repair")),
 	)
 }

@@ -1,0 +1,95 @@
+package mark
+
+import (
+	"strings"
+
+	"cdcd/schema"
+)
+
+// Traits describes what a repair can do for an output.
+type Traits struct {
+	Unverifiable string // see [Mark.Unverifiable]
+	// CanDelete means that an operator can delete the keys without a row, although Unverifiable is set.
+	CanDelete bool
+	// Unmappable is the reason why a repair can only add rows, or "".
+	Unmappable string
+	// RetainsKeys means that the topic is meant to keep the keys of removed rows.
+	RetainsKeys bool
+	// KeySpace holds the constants that distinguish the record keys from those of other tables, or "".
+	KeySpace string
+}
+
+// SharedKeys and a topic are the reason why no repair writes to a topic whose keys do not identify their table.
+const SharedKeys = "other tables also write to topic "
+
+// topicUse describes the outputs that write to one topic.
+type topicUse struct {
+	outputs   []Output
+	keySpaces map[string]int // nil until it is needed
+}
+
+// findObstacle returns the obstacle of a mark whose other fields describe t. A result of a verification
+// has precedence. The caller holds r.mu.
+func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle {
+	switch {
+	case m.Unverifiable != "" && traits.CanDelete && m.Reason == Removed:
+		return Obstacle{m.Unverifiable, ByDeletes}
+	case m.Unverifiable != "":
+		return Obstacle{}
+	}
+	use := r.findUse(r.cfg.Scope.Topic(t, m.Output))
+	switch shared := len(use.outputs) > 1; {
+	case m.Obstacle.Remedy == ByRebuild:
+		return clipObstacle(NeedsRebuild(m.Obstacle.Reason, shared || traits.RetainsKeys))
+	case m.Obstacle != Obstacle{} && !strings.HasPrefix(m.Obstacle.Reason, SharedKeys):
+		return m.Obstacle
+	case traits.Unmappable != "" && m.Reason == Values && m.SnapshotRepairs():
+		return Obstacle{Reason: Clip(traits.Unmappable)}
+	case shared && (traits.KeySpace == "" || r.countKeySpace(use, traits.KeySpace) > 1):
+		return Obstacle{Reason: Clip(SharedKeys + m.Topic)}
+	}
+	return Obstacle{}
+}
+
+func clipObstacle(o Obstacle) Obstacle { return Obstacle{Clip(o.Reason), o.Remedy} }
+
+func (r *Recorder) findUse(topic string) *topicUse {
+	if r.uses == nil {
+		r.uses = map[string]*topicUse{}
+		for name, outputs := range r.GroupByTopic(r.listTables()...) {
+			r.uses[name] = &topicUse{outputs: outputs}
+		}
+	}
+	if use := r.uses[topic]; use != nil {
+		return use
+	}
+	return &topicUse{}
+}
+
+func (r *Recorder) countKeySpace(use *topicUse, keySpace string) int {
+	if use.keySpaces == nil {
+		use.keySpaces = map[string]int{}
+		for _, o := range use.outputs {
+			use.keySpaces[r.cfg.Scope.Traits(r.tables[o.Table], o).KeySpace]++
+		}
+	}
+	return use.keySpaces[keySpace]
+}
+
+// SetObstacles replaces the obstacles of an output's marks with those that a verification has found. It
+// does not change a mark with a cause after through, unless the verification has set it.
+func (r *Recorder) SetObstacles(o Output, through Serial, found map[Reason]Obstacle) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, reason := range Reasons() {
+		old, ok := r.set.marks[Key{o, reason}]
+		if !ok || r.tables[o.Table] == nil || old.Serial > through && reason != Verify {
+			continue
+		}
+		m := old
+		m.Obstacle = clipObstacle(found[reason])
+		if m = r.describe(m); m != old {
+			r.put(m, true)
+		}
+	}
+}

@@ -1,0 +1,79 @@
+package mark
+
+import (
+	"testing"
+
+	"go.uber.org/zap"
+
+	"cdcd/schema"
+)
+
+// routes gives each table a topic and traits.
+type routes map[string]struct {
+	topic string
+	Traits
+}
+
+func (routes) Outputs(t *schema.Table, _ Reason) []Output { return []Output{{Table: t.ID}} }
+func (r routes) Traits(t *schema.Table, _ Output) Traits  { return r[t.ID.Name].Traits }
+func (r routes) Topic(t *schema.Table, _ Output) string   { return r[t.ID.Name].topic }
+
+func (r routes) newRecorder(finalized bool) *Recorder {
+	recorder := NewRecorder(Config{Scope: r, Logger: zap.NewNop(), Position: func() string { return "" }, StoresObstacles: func() bool { return finalized }})
+	var tables []*schema.Table
+	for name := range r {
+		tables = append(tables, &schema.Table{ID: tableID(name)})
+	}
+	recorder.SetTables(tables, nil)
+	return recorder
+}
+
+func TestRemedy_IsKnownFromTheStart(t *testing.T) {
+	scope := routes{
+		"plain": {topic: "plain"}, "archive": {"archive", Traits{RetainsKeys: true}}, "masked": {"masked", Traits{Unmappable: "masked"}},
+		"merged1": {topic: "merged"}, "merged2": {topic: "merged"},
+		"shard1": {"shards", Traits{KeySpace: "1"}}, "shard2": {"shards", Traits{KeySpace: "2"}}, "shard3": {"shards", Traits{KeySpace: "2"}},
+		"skips": {"skips", Traits{Unverifiable: "skips updates", CanDelete: true}}, "unknown": {"", Traits{Unverifiable: UnknownDefinition}},
+	}
+	f := func(table string, c Cause, want, beforeFinalize Remedy) {
+		t.Helper()
+		for finalized, want := range map[bool]Remedy{true: want, false: beforeFinalize} {
+			r := scope.newRecorder(finalized)
+			c.Tables = []schema.ID{tableID(table)}
+			r.Add(c, "cause")
+			r.Add(Of(c.Reason, tableID(table)), "a later cause")
+			if m := r.List()[0]; m.Remedy() != want || !finalized && m.Obstacle != (Obstacle{}) {
+				t.Errorf("%s, finalized %t: got %s for %+v, want %s", table, finalized, m.Remedy(), m, want)
+			}
+		}
+	}
+	values, removed, rekeys := Cause{Reason: Values}, Cause{Reason: Removed}, Cause{Reason: Values, Rekeys: true}
+	f("plain", Cause{Reason: Values, KeyChanged: true}, ByRepair, ByRepair)
+	f("plain", rekeys, ByRebuild, ByRepair)
+	f("archive", rekeys, ByDismissal, ByRepair)
+	f("shard1", rekeys, ByDismissal, ByRepair)
+	f("masked", values, BySnapshot, ByRepair)
+	f("merged1", values, BySnapshot, ByRepair)
+	f("merged1", removed, ByDismissal, ByRepair)
+	f("shard1", removed, ByRepair, ByRepair)
+	f("shard2", values, BySnapshot, ByRepair)
+	f("skips", removed, ByDeletes, ByDismissal)
+	f("skips", values, BySnapshot, BySnapshot)
+	f("unknown", values, ByRestart, ByRestart)
+}
+
+func TestSetObstacles_KeepsLaterCause(t *testing.T) {
+	r, o := routes{"a": {topic: "a"}}.newRecorder(true), Output{Table: tableID("a")}
+	r.Add(Cause{Reason: Values, Outputs: []Output{o}, Rekeys: true}, "cause")
+	serial := r.List()[0].Serial
+	for _, c := range []struct {
+		through Serial
+		found   Obstacle
+		want    Remedy
+	}{{serial - 1, Obstacle{}, ByRebuild}, {serial, Obstacle{}, ByRepair}, {serial, NeedsRebuild("reason", false), ByRebuild}} {
+		r.SetObstacles(o, c.through, map[Reason]Obstacle{Values: c.found})
+		if m := r.List()[0]; m.Remedy() != c.want || m.Serial != serial {
+			t.Errorf("got %+v, want %s", m, c.want)
+		}
+	}
+}

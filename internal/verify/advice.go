@@ -1,0 +1,103 @@
+package verify
+
+import (
+	"slices"
+
+	"cdcd/internal/base/message"
+	"cdcd/internal/mark"
+	"cdcd/internal/verify/compare"
+	"cdcd/internal/verify/decide"
+)
+
+const causeAfterScan = "the topic was marked again after the verification began; run the command again"
+
+// runFlags holds the flags of a run that its advice must not repeat.
+type runFlags struct {
+	marked, repair bool
+	command        string // set if the reader has not run the command
+	named          string // the command with the table's name
+}
+
+func (v *verifier) newRunFlags(output *compare.Output, result *Result) runFlags {
+	all := "cdcd verify " + message.ShellWord(v.Config.Name)
+	f := runFlags{named: all + " " + message.ShellWord(result.Table)}
+	if v.Unattended != nil {
+		f.command = f.named
+	} else {
+		f.marked, f.repair = v.Marked, v.Confirm != nil
+	}
+	if output.RepairExcluded && (v.Unattended != nil || result.Named && !f.marked && !f.repair) {
+		f.command = all // the suggested repair would delete the retained keys if it named the table
+	}
+	return f
+}
+
+// adviseRun returns the advice to run the command with --repair, and optionally --marked.
+func (f runFlags) adviseRun(marked bool) string {
+	var missing string
+	if marked && !f.marked {
+		missing += " --marked"
+	}
+	if !f.repair {
+		missing += " --repair"
+	}
+	switch {
+	case f.command != "":
+		return "run " + f.command + missing
+	case missing == "":
+		return "run the command again"
+	}
+	return "run the command with" + missing
+}
+
+// advise returns a reason with the next step.
+func (r *Result) advise(reason string, remedy decide.Remedy) string {
+	switch remedy {
+	case decide.Repair:
+		return reason + "; " + r.flags.adviseRun(false)
+	case decide.RepairAll:
+		return reason + "; " + r.flags.adviseRun(true) + " to publish them, or dismiss the mark"
+	case decide.DeleteExtra:
+		return reason + "; to delete all keys without a row, run " + r.flags.named + " --repair --delete-extra"
+	case decide.Rebuild:
+		if r.situation.Topic.Irreplaceable {
+			return reason + "; move the consumers to a new topic, or dismiss the mark"
+		}
+		return reason + "; rebuild the topic as cdcd marks list shows, or dismiss the mark"
+	case decide.Inspect:
+		if r.flags.command != "" {
+			return reason + "; to list the keys, run " + r.flags.command
+		}
+	case decide.OtherMeans:
+	}
+	return reason
+}
+
+// explainKept returns the reason why r does not clear m, or "".
+func (r *Result) explainKept(m mark.Mark) string {
+	reason, remedy := r.situation.Keeps(m, r.Decision)
+	switch {
+	case r.Skipped != "":
+		return "the topic was not compared; cdcd marks list shows how to end the mark"
+	case r.unlocated != nil && decide.MayStrandKeys(m):
+		return "cannot check the encoding of the keys: " + r.unlocated.Error()
+	case remedy == decide.OtherMeans:
+		return reason + "; cdcd marks list shows how to end the mark"
+	case reason != "":
+		return r.advise(reason, remedy)
+	case m.Serial > r.through:
+		return causeAfterScan
+	}
+	return ""
+}
+
+// findObstacles covers the given marks, and the one that the run may set.
+func (r *Result) findObstacles(marks []mark.Mark) map[mark.Reason]mark.Obstacle {
+	found := map[mark.Reason]mark.Obstacle{}
+	for _, m := range append(slices.Clip(marks), mark.Mark{Key: mark.Key{Reason: mark.Verify}}) {
+		if o := r.situation.Obstacle(r.situation.Keeps(m, r.Decision)); o != (mark.Obstacle{}) {
+			found[m.Reason] = o
+		}
+	}
+	return found
+}

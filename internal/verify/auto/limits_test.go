@@ -1,0 +1,40 @@
+package auto
+
+import (
+	"testing"
+	"time"
+
+	"cdcd/internal/verify/decide"
+)
+
+func TestUsage_CoversADay(t *testing.T) {
+	for age, want := range map[time.Duration]int64{24*time.Hour - time.Second: 60, 25 * time.Hour: 0} {
+		var u usage
+		if u.add(60, epoch.Add(-age)); u.sum(epoch) != want {
+			t.Errorf("after %s: got %d, want %d", age, u.sum(epoch), want)
+		}
+	}
+}
+
+func TestCharge_UsesApprovalFirst(t *testing.T) {
+	for written, want := range map[int64][2]int64{10: {0, 6}, 7: {0, 3}, 1: {3, 0}} {
+		r, c := record{Approval: &decide.Approval{Deletes: 4}}, charge{time: epoch, deletes: true}
+		c.take(&r, 10)
+		c.refund(&r, 10-written)
+		if got := [2]int64{r.Approval.Deletes, r.Deletes.sum(epoch)}; got != want {
+			t.Errorf("after %d deletes, the approved and the automatic ones are %v, want %v", written, got, want)
+		}
+	}
+}
+
+func TestOmitFlagAdvice(t *testing.T) {
+	for text, want := range map[string]string{
+		"cannot write to x: disk full; free some space and run the command again, or set --work-dir": "cannot write to x: disk full",
+		"table a, b: the partition was truncated, so run the command with --restart":                 "table a, b: the partition was truncated",
+		"some keys differ; run cdcd verify shop d.t --repair":                                        "some keys differ; run cdcd verify shop d.t --repair",
+	} {
+		if got := omitFlagAdvice(text); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

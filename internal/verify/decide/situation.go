@@ -1,0 +1,158 @@
+package decide
+
+import (
+	"slices"
+	"time"
+
+	"cdcd/internal/mark"
+	"cdcd/internal/verify/repair"
+)
+
+// Situation holds the result of one output's comparison, and the facts that decide about its repair.
+type Situation struct {
+	Found Counts
+	// Unaddressable is the part of Found whose record keys cannot be mapped to rows, and Unmappable the reason.
+	Unaddressable Counts
+	Unmappable    string
+
+	Marks   []mark.Mark
+	Topic   Topic
+	Request Request
+	Guards  *Guards // nil if an operator confirms the repair
+}
+
+// Topic describes an output apart from its findings.
+type Topic struct {
+	Name     string
+	LiveKeys int64
+	// Refusal is the reason why the configuration permits no repair, or "". If CanDelete is set, it
+	// permits [Request.DeleteExtra].
+	Refusal   string
+	CanDelete bool
+	// KeysOnly means that only the keys without a row were compared.
+	KeysOnly bool
+	// Irreplaceable means that a repair could not restore the topic after its deletion.
+	Irreplaceable bool
+	// CascadesToKey means that ON UPDATE CASCADE can change a column of the record key.
+	CascadesToKey bool
+	// Collides means that several rows have the same record key.
+	Collides bool
+
+	// HiddenKey is a hidden column in the record key, or "".
+	HiddenKey string
+	// These fields count the retained keys that may contain hidden values: those without a row, and the others.
+	HiddenRemoved, HiddenFiltered int64
+
+	// The remaining fields are needed only with [Guards].
+
+	Anonymous  bool // neither the topic's name nor its records identify the table
+	TableEmpty bool
+	// OtherWriter is the evidence that another producer writes to the topic, or "".
+	OtherWriter string
+	// These are the earliest timestamps of the records to delete and to overwrite, or zero.
+	OldestDeleted, OldestOverwritten time.Time
+}
+
+// Request is the scope that an operator has chosen.
+type Request struct {
+	All         bool // everything that differs, and not only what the marks require
+	Marked      bool // also the omitted rows, if the cause of a mark can lose rows
+	DeleteExtra bool // also the retained keys
+}
+
+// Guards holds the facts that restrict a repair which no operator sees.
+type Guards struct {
+	Policy repair.Policy
+	// These fields count the deletes and writes that the last 24 hours have used of the limits.
+	RecentDeletes, RecentWrites int64
+	// OtherConnector is the result of [repair.Writers.ExplainShared].
+	OtherConnector string
+	// Unproven is the result of [mark.Recorder.Unproven].
+	Unproven mark.Serial
+	// A record may come from another database if it precedes one of these. The first applies to extra keys.
+	DoubtedKeys, DoubtedValues time.Time
+	Exclusive                  bool   // no other table is known to have had keys in the topic
+	Waiting                    string // the reason why an earlier repair still waits, or ""
+	Held                       bool   // that repair may run only with an approval
+	Approval                   Approval
+}
+
+// Approval permits one repair. It is stored.
+type Approval struct {
+	// Deletes and Writes are the remaining ones.
+	Deletes int64       `json:"deletes"`
+	Writes  int64       `json:"writes,omitempty"`
+	Through mark.Serial `json:"through,omitempty"` // covers Guards.Unproven
+	// Complete means that the operator has accepted all deletes that waited. The origin of further keys
+	// is then not checked, because a recurring cause adds some before every run.
+	Complete bool `json:"complete,omitempty"`
+	// Absent means that the operator has accepted the rows that may have expired or been omitted.
+	Absent bool `json:"absent,omitempty"`
+}
+
+func (s *Situation) hasMark(match func(mark.Mark) bool) bool {
+	return slices.ContainsFunc(s.Marks, match)
+}
+
+// movesKeys reports whether the cause of m can have given rows other keys.
+func (s *Situation) movesKeys(m mark.Mark) bool {
+	return m.KeyChanged && (m.Reason != mark.Cascade || s.Topic.CascadesToKey)
+}
+
+// MayStrandKeys reports whether [Stranded] rows must be counted for m. Each cause that can lose rows can
+// also hide a change of the keys.
+func MayStrandKeys(m mark.Mark) bool { return m.MayLackRows() && m.Reason != mark.Cascade }
+
+// changesKeyFormat reports whether the cause of m can have changed the fields, bytes or partitions of keys.
+func changesKeyFormat(m mark.Mark) bool { return m.KeyChanged && m.Reason != mark.Cascade }
+
+func (s *Situation) mayLackRows(m mark.Mark) bool {
+	m.KeyChanged = s.movesKeys(m)
+	return m.MayLackRows()
+}
+
+// mayKeepKeys reports whether the cause of m can leave a key without a row.
+func mayKeepKeys(m mark.Mark) bool { return !m.KeepsKeysValid() && m.Reason != mark.Verify }
+
+// explains returns the writes of which the cause of m explains any number.
+func (s *Situation) explains(m mark.Mark) Set {
+	switch m.Reason {
+	case mark.Values:
+		return Overwrites
+	case mark.Incomplete:
+		return Adds
+	case mark.Target, mark.Skipped, mark.Replaced:
+		return Overwrites | Adds
+	case mark.Cascade:
+		if s.movesKeys(m) {
+			return SetOf(Cascaded) | Adds
+		}
+		return SetOf(Cascaded)
+	case mark.Removed, mark.Source, mark.Verify:
+	}
+	return 0
+}
+
+// concerns returns the classes whose keys may be an effect of m's cause, although they prove no difference.
+func (s *Situation) concerns(m mark.Mark) Set {
+	set := SetOf(Unsettled)
+	if s.explains(m).Has(Outdated) || m.Reason == mark.Source {
+		set |= SetOf(Outdated)
+	}
+	if m.Reason != mark.Removed && m.Reason != mark.Incomplete {
+		set |= SetOf(Incomparable)
+	}
+	if s.mayLackRows(m) {
+		set |= Absent
+	}
+	if MayStrandKeys(m) {
+		set |= SetOf(Stranded)
+	}
+	if mayKeepKeys(m) {
+		set |= SetOf(Unattributed, Keyless)
+	}
+	return set
+}
+
+// count returns the keys in a set of classes that a repair can write.
+func (s *Situation) count(set Set) int64 { return s.Found.Sum(set) - s.Unaddressable.Sum(set) }
