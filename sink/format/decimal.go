@@ -28,6 +28,7 @@ func (enc *Encoder) decimalColumn(c *schema.Column) column {
 	case DecimalString:
 		col.schema.Kind, col.zero = shape.String, shape.Text("")
 		col.streamed = shape.ComputedReading{Kind: shape.String, Append: layout.AppendPlain, Plain: true}
+		col.unknownBefore = new(readValue(col.streamed, event.Value{Kind: event.Decimal}))
 	case DecimalPrecise:
 		col.schema, col.zero = decimalSchema(layout.Scale, layout.Precision), shape.Raw([]byte{0})
 		col.streamed = layout

@@ -21,6 +21,8 @@ func uuidColumn() column {
 		streamed:   shape.ComputedReading{Kind: shape.String, Append: appendUUID, Plain: true},
 		restreamed: shape.ComputedReading{Kind: shape.String, Append: appendShiftedUUID, Plain: true},
 		zero:       shape.Text(""),
+
+		unknownBefore: new(shape.Text("00000000-0000-0000-0000-000000000000")),
 	}
 }
 
@@ -45,6 +47,7 @@ func appendUUID(dst []byte, v *event.Value) ([]byte, bool) {
 // inetColumn maps MariaDB's INET4 and INET6 to strings. Debezium fails on a table with such a
 // column.
 func inetColumn(size int) column {
+	unspecified, _ := appendAddress(nil, nil, size)
 	return column{
 		schema:  shape.Schema{Kind: shape.String},
 		accepts: shape.KindsOf(event.String, event.Binary),
@@ -56,6 +59,8 @@ func inetColumn(size int) column {
 		}},
 		literal: textLiteral,
 		zero:    shape.Text(""),
+
+		unknownBefore: new(shape.Text(string(unspecified))),
 	}
 }
 
