@@ -473,6 +473,7 @@ components:
             properties:
               tuples: {type: array, description: "Alternative values of the columns, as Go's event.Value", items: {type: array, items: {type: object}}}
               record: {type: object, description: The record to overwrite or delete, properties: {key: {type: string, contentEncoding: base64}, partition: {type: integer}}}
+              before: {type: array, description: "The old row for the delete, with one event.Value for each column of version; an absent one gets a placeholder (since 0.5)", items: {type: object}}
               keepsRecord: {type: boolean, description: Do not delete the record if the row no longer exists (since 0.4)}
     Output:
       type: object

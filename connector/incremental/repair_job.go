@@ -3,6 +3,7 @@ package incremental
 import (
 	"context"
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"sync"
@@ -67,6 +68,9 @@ func (j *repairJob) parseKeys(wholeFloats bool) (err error) {
 	}
 	var tuples [][]event.Value
 	for _, k := range j.request.Keys {
+		if n := len(k.Before); n != 0 && n != len(j.table.Columns) {
+			return fmt.Errorf("before has %d values for %d columns", n, len(j.table.Columns))
+		}
 		tuples = append(tuples, k.Tuples...)
 	}
 	if j.keys, err = snapshot.NewKeySet(j.table, j.columns, tuples); err != nil {
@@ -131,7 +135,7 @@ func (j *repairJob) encodeKeys(ctx context.Context, uncommitted, committed *snap
 		if !skip {
 			key = pipeline.RepairKey{Rows: committed.Rows(j.indexes[n], j.output, meta), Record: k.Record}
 			if !k.KeepsRecord {
-				key.Deletes = j.newDeletes(k.Tuples[0], meta)
+				key.Deletes = j.newDeletes(k, meta)
 			}
 			for _, i := range j.indexes[n] {
 				published[i] = key.Rows != nil // a repeated key would bypass the memory limit
@@ -225,66 +229,6 @@ func (j *repairJob) deletePlan() (format.Plan, error) {
 	}
 	return j.encoder.ContractDeletePlan(j.table, j.output)
 }
-
-// newDeletes returns deletes whose before image has no real values other than the key. A change topic
-// publishes the first like a delete with binlog_row_image=MINIMAL. The others are for transforms that
-// parse a string, and therefore reject unavailable.value.placeholder.
-func (j *repairJob) newDeletes(tuple []event.Value, meta event.Meta) (deletes []*event.Rows) {
-	meta.Snapshot = ""
-	placeholders := []placeholderFunc{func(*schema.Column) event.Value { return event.Value{} }}
-	if j.output == event.ChangeTopicOnly {
-		placeholders = append(placeholders, nullOrNumber, numberPlaceholder, func(*schema.Column) event.Value { return event.Value{Kind: event.Null} })
-	}
-	for _, placeholder := range placeholders {
-		deletes = append(deletes, &event.Rows{Table: j.table, Op: event.Delete, Meta: meta, Partial: true, Output: j.output, Reader: &keyReader{j, tuple, placeholder}})
-	}
-	return deletes
-}
-
-// placeholderFunc returns the value of a column outside the key of a delete. The encoder replaces NULL
-// in a NOT NULL column with its default.
-type placeholderFunc func(*schema.Column) event.Value
-
-// numberPlaceholder returns "0" for a string and the first label for an ENUM. Other columns are absent.
-func numberPlaceholder(c *schema.Column) event.Value {
-	switch {
-	case c.Type == schema.TypeEnum:
-		return event.Value{Kind: event.Enum, Num: 1}
-	case c.Charset != "", c.Type == schema.TypeJSON:
-		return event.Value{Kind: event.String, Bytes: []byte("0")}
-	}
-	return event.Value{}
-}
-
-func nullOrNumber(c *schema.Column) event.Value {
-	if c.Nullable {
-		return event.Value{Kind: event.Null}
-	}
-	return numberPlaceholder(c)
-}
-
-// keyReader is the [event.RowReader] of one deleted key.
-type keyReader struct {
-	job         *repairJob
-	tuple       []event.Value // nil after the row was read
-	placeholder placeholderFunc
-}
-
-func (r *keyReader) Next(before, _ []event.Value) (bool, error) {
-	if r.tuple == nil {
-		return false, nil
-	}
-	fillKey(before, r.job.columns, r.tuple)
-	for i := range before {
-		if before[i].Kind == event.Absent {
-			before[i] = r.placeholder(&r.job.table.Columns[i])
-		}
-	}
-	r.tuple = nil
-	return true, nil
-}
-
-func (r *keyReader) Again() event.RowReader { return new(*r) }
 
 // fillKey sets the given columns of a row image, and marks the others as absent.
 func fillKey(row []event.Value, columns []int, tuple []event.Value) {

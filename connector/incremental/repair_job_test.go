@@ -7,6 +7,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/verify/decode"
+	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
@@ -55,7 +56,7 @@ func encodeKeyDelete(t *testing.T, j *repairJob) *format.Batch {
 	plan, err := j.deletePlan()
 	requireNoError(t, err)
 	var b format.Batch
-	_, err = plan.Append(&b, j.newDeletes([]event.Value{{Kind: event.Int, Num: 7}}, event.Meta{})[0])
+	_, err = plan.Append(&b, j.newDeletes(repair.Key{Tuples: [][]event.Value{{{Kind: event.Int, Num: 7}}}}, event.Meta{})[0])
 	requireNoError(t, err)
 	return &b
 }

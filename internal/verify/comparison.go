@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"cdcd/event"
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/rows"
 	"cdcd/internal/verify/spill"
@@ -87,6 +88,8 @@ type record struct {
 	recordDigest
 	key keyHash
 	raw *topic.Record
+
+	oldRow []event.Value // set by restoreOldRows
 }
 
 // hasKey reports whether the record describes a row of this output.

@@ -198,6 +198,7 @@ func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
 	if r.repairs == nil {
 		return nil
 	}
+	r.restoreOldRows(ctx, o)
 	return r.repairs.add(ctx, r.output, key, targets, v.class)
 }
 

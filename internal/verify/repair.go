@@ -128,7 +128,7 @@ func (q *repairQueue) add(ctx context.Context, output *compare.Output, key rows.
 	keeps := !extra && (q.unattended || output.RepairExcluded || (output.ExtraUnknown != "" || output.Filtered) && !q.legacy)
 	for _, r := range live {
 		record := &repair.Record{Key: r.raw.Key, Partition: r.Partition}
-		if err := q.addKey(ctx, request, repair.Key{Tuples: tuples, Record: record, KeepsRecord: keeps && r.kind != compare.Revealing}); err != nil {
+		if err := q.addKey(ctx, request, repair.Key{Tuples: tuples, Record: record, Before: r.oldRow, KeepsRecord: keeps && r.kind != compare.Revealing}); err != nil {
 			return err
 		}
 	}

@@ -163,8 +163,8 @@ func (p *plan) addRowImageHint(err error) error {
 	return fmt.Errorf("%w: set binlog_row_image=FULL for all sessions", err)
 }
 
-// ContractDeletePlan compiles a contract for deletes whose before image contains only the contract's
-// key. Other fields are null, or zero if they are required. The plan ignores the contract's
+// ContractDeletePlan compiles a contract for deletes whose before image may contain only the contract's
+// key. An absent field is null, or zero if it is required. The plan ignores the contract's
 // where condition, and its event rules that have a condition.
 func (enc *Encoder) ContractDeletePlan(t *schema.Table, topic string) (Plan, error) {
 	c, err := enc.bindContract(t, topic)

@@ -61,8 +61,8 @@ type encodedKey struct {
 type RepairKey struct {
 	Rows   []*event.Rows  // snapshot rows; nil if the key is absent
 	Record *repair.Record // the record to overwrite or delete; may be nil
-	// Deletes holds the delete for Record with different placeholders, because a transform may reject
-	// some. The first one that can be encoded is written. Without any, Record remains.
+	// Deletes holds the delete for Record with different before images, because a transform may reject
+	// or drop some. The first one that reaches the topic is written. Without any, Record remains.
 	Deletes []*event.Rows
 }
 
@@ -184,13 +184,12 @@ func (r *Repair) reachTopic(records []format.Record) bool {
 	return len(records) > 0 && !slices.ContainsFunc(records, func(record format.Record) bool { return record.Topic.Name != r.Topic })
 }
 
-// appendDelete appends the records of the first delete that is not rejected, or of the last one.
+// appendDelete appends the records of the first delete that reaches the topic, or of the last one.
 func (r *Repair) appendDelete(b *format.Batch, deletes []*event.Rows) (err error) {
 	from := len(b.Records)
 	for _, rows := range deletes {
 		b.Records = b.Records[:from]
-		err = appendRows(b, r.DeletePlan, rows)
-		if err == nil && !slices.ContainsFunc(b.Records[from:], func(r format.Record) bool { return r.Rejection != 0 }) {
+		if err = appendRows(b, r.DeletePlan, rows); err == nil && r.reachTopic(b.Records[from:]) {
 			break
 		}
 	}

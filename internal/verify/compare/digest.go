@@ -71,6 +71,7 @@ type Comparer struct {
 	operation                              *reader // nil if no record can be a truncate
 	headers, rowHeaders                    []shape.Label
 	versions                               func() []version
+	snapshotConversions                    func() map[int][]*shape.Column
 
 	hiding *hiding
 	whole  *decode.Decoder // reads hiding.structs
@@ -85,7 +86,7 @@ func (o *Output) NewComparer() (*Comparer, error) {
 	}
 	key, value := o.current.key, o.current.value
 	c := &Comparer{
-		output: o, plan: plan, versions: sync.OnceValue(o.olderVersions),
+		output: o, plan: plan, versions: sync.OnceValue(o.olderVersions), snapshotConversions: sync.OnceValue(o.listSnapshotConversions),
 		rowKey: newReader(o.keys, decode.Expected, key), rowValue: newReader(o.values, decode.Expected, value),
 		topicKey: newReader(o.keys, decode.Topic, key), topicValue: newReader(o.values, decode.Topic, value),
 	}

@@ -44,6 +44,9 @@ type Key struct {
 	Tuples [][]event.Value `json:"tuples"`
 	// Record is overwritten with the row, or deleted if no tuple has a row. It may be nil.
 	Record *Record `json:"record,omitempty"`
+	// Before is empty, or holds a value for each column of Request.Version, for the before image of the
+	// delete. An absent value gets a placeholder. It needs [Protocol] 5.
+	Before []event.Value `json:"before,omitempty"`
 	// KeepsRecord prevents the delete. The key then counts as absent. Release 0.3 rejects the field.
 	KeepsRecord bool `json:"keepsRecord,omitempty"`
 }
@@ -83,6 +86,9 @@ func (r *Request) Validate() error {
 		}
 		if k.Record != nil && (k.Record.Key == nil || k.Record.Partition < 0) {
 			return fmt.Errorf("keys[%d]: the record has no key or a negative partition", i)
+		}
+		if len(k.Before) > 0 && r.Version == 0 {
+			return fmt.Errorf("keys[%d]: before requires the table's version", i)
 		}
 	}
 	return nil

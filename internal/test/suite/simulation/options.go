@@ -175,5 +175,6 @@ func baseProperties() property.Map {
 		"key.converter":      "org.apache.kafka.connect.json.JsonConverter", "key.converter.schemas.enable": "false",
 		"value.converter": "org.apache.kafka.connect.json.JsonConverter", "value.converter.schemas.enable": "false",
 		"include.schema.changes": "false", "incremental.snapshot.chunk.size": "5",
+		"cdcd.event.headers": "true", // see decodeRecords
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -22,7 +23,7 @@ type record struct {
 
 func (r record) String() string { return fmt.Sprintf("%s@%d %s", r.op, r.offset, r.after) }
 
-// isRepairDelete reports whether r is a delete with placeholders, which only a repair writes.
+// isRepairDelete reports whether r is the delete of a repair, of whose old row decodeRecords keeps only the id.
 func (r record) isRepairDelete() bool { return r.op == "d" && r.before.Version == 0 }
 
 // confirms reports whether r may leave the state of its row as it is: snapshots, truncations, repairs and
@@ -81,6 +82,8 @@ func decodeRecords(records []*kgo.Record) map[int64][]record {
 			for id := range byID {
 				add(id, op, row{}, row{})
 			}
+		case op == "d" && !slices.ContainsFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == "cdcd.gtid" }): // a repair has no transaction
+			add(key.ID, op, row{ID: key.ID}, after)
 		case op == "u" && before.ID != after.ID: // the table has no key
 			add(before.ID, "d", before, row{})
 			add(after.ID, "c", row{}, after)

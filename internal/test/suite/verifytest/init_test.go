@@ -86,6 +86,7 @@ func testInit(t *testing.T, version mysqltest.Version) {
 	for _, table := range tables {
 		f.compareWithSelect(f.topic(name, table.name), table, "")
 	}
+	f.wantOldRows(f.topic(name, "created"), tables[3], true)
 }
 
 // runInit replaces the daemon's configuration with that of cdcd init, and returns the connector's name.

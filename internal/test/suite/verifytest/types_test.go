@@ -253,6 +253,12 @@ func testTypes(t *testing.T, version mysqltest.Version, props map[string]string)
 	wantTypedFindings(f.verify("--values", "--max-findings", "1000"), verify.ExitDifferent, want)
 	wantTypedFindings(f.verify("--values", "--repair", "--yes"), verify.ExitEqual, nil)
 	f.verify().want(verify.ExitEqual)
+	if props["transforms"] == "" {
+		f.wantOldRows(f.topic(f.names[0], "loaded"), tables[0], false)
+	}
+	if props["cdcd.contracts"] != "" {
+		f.wantOldRows(f.db+".loaded.v1", tables[0], true)
+	}
 }
 
 // wantTypedFindings requires the exit code, and the given findings for every output of each table.

@@ -30,7 +30,6 @@ var faults = []fault{
 	{"key-change", situation.changesKey, checks{oracle.HarmfulRepair, oracle.Unrepaired, oracle.FailedRemedy}},
 	{"retyped-key", situation.changesKeyType, checks{oracle.Unrepaired, oracle.FailedRemedy}},
 	{"outdated-rewrite", situation.verifiesOutdatedRecords, checks{oracle.NeedlessWrite}},
-	{"delete-placeholder", situation.deletesWithInvalidPlaceholder, checks{oracle.InvalidValue}},
 	{"renamed-table", situation.addsRowsAfterRename, checks{oracle.Unrepaired}},
 	{"keyless-record", situation.suspendsKey, checks{oracle.Stop, oracle.FailedRemedy}},
 }
@@ -115,14 +114,6 @@ func (s situation) verifiesOutdatedRecords() bool {
 		return len(t.Columns) != len(s.after.Columns) || s.anyColumn(func(c *sqlgen.Column) bool {
 			return t.Column(c.Name) == nil || s.rewrites(t.Column(c.Name), c)
 		})
-	})
-}
-
-// deletesWithInvalidPlaceholder reports whether a delete may lack a column whose placeholder does not fit its type.
-func (s situation) deletesWithInvalidPlaceholder() bool {
-	isPartial := s.has(deletes|updates) && s.session.image != "FULL"
-	return (s.has(dropsKeys) || isPartial) && s.anyColumn(func(c *sqlgen.Column) bool {
-		return !s.inKey(c) && (isKind(c, "json", "uuid", "inet4", "inet6") || (isKind(c, "decimal") && !c.Nullable && s.Format == oracle.Init))
 	})
 }
 
