@@ -176,7 +176,7 @@ paths:
         snapshot, responds immediately. checkpoint returns the value of through for clearing marks,
         differences sets the mark verify, and verified updates the status. An equal result replaces the
         approval of a repair only with the administer role.
-      requestBody: {content: {application/json: {schema: {type: object, properties: {wait: {type: boolean}, position: {type: object, description: The position of an earlier response}, checkpoint: {type: boolean}, receipt: {type: string, description: A signal id of cdcd snapshot}, release: {type: string, description: A signal id whose receipt is no longer needed}, verified: {type: array, items: {type: object}}, differences: {type: array, items: {type: object, properties: {output: {type: object}, keys: {type: integer}}}}}}}}}
+      requestBody: {content: {application/json: {schema: {type: object, properties: {wait: {type: boolean}, position: {type: object, description: The position of an earlier response}, checkpoint: {type: boolean}, rows: {$ref: "#/components/schemas/Output"}, receipt: {type: string, description: A signal id of cdcd snapshot}, release: {type: string, description: A signal id whose receipt is no longer needed}, verified: {type: array, items: {type: object}}, differences: {type: array, items: {type: object, properties: {output: {type: object}, keys: {type: integer}}}}}}}}}
       responses:
         "200": {description: The state after the wait, content: {application/json: {schema: {$ref: "#/components/schemas/Barrier"}}}}
         "400": {$ref: "#/components/responses/Error"}
@@ -498,6 +498,11 @@ components:
               time: {type: string, format: date-time}
               serial: {type: integer, description: Increases with each cause}
               unverifiable: {type: string, description: Why cdcd verify cannot repair the topic}
+              obstacle:
+                type: object
+                description: Why an ordinary repair cannot end the mark (since 0.5)
+                properties: {reason: {type: string}, remedy: {type: string, enum: [delete-extra, rebuild, dismissal]}}
+              steps: {type: array, description: What must precede fix (since 0.5), items: {type: object, properties: {text: {type: string}, command: {type: string}}}}
               fix: {type: string, description: The shell command that repairs or dismisses it}
     ClearMarks:
       type: object
@@ -549,7 +554,15 @@ components:
               wait:
                 type: object
                 description: A repair that needs approval
-                properties: {reason: {type: string}, deletes: {type: integer}, writes: {type: integer}, liveKeys: {type: integer}, through: {type: integer}}
+                properties:
+                  reason: {type: string}
+                  deletes: {type: integer}
+                  writes: {type: integer}
+                  adds: {type: integer, description: The writes whose keys have no live record (since 0.5)}
+                  absent: {type: integer, description: The adds that may have expired or been omitted on purpose (since 0.5)}
+                  liveKeys: {type: integer}
+                  since: {type: string, format: date-time}
+                  through: {type: integer}
     Verify:
       type: object
       properties:
@@ -570,6 +583,7 @@ components:
             properties:
               output: {$ref: "#/components/schemas/Output"}
               deletes: {type: integer, minimum: 0, description: The wait.deletes that the operator has seen}
+              writes: {type: integer, minimum: 0, description: Likewise wait.writes. By default all writes that wait are approved (since 0.5)}
               through: {type: integer, description: "The wait.through, if there is one"}
     Queued: {type: object, properties: {queued: {type: integer, description: The number of outputs}}}
     Repaired:

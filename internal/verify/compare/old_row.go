@@ -20,7 +20,8 @@ func (c *Comparer) OldRow(ctx context.Context, r *topic.Record) []event.Value {
 	if kind, err := c.readRecord(ctx, r); kind != Live || err != nil || c.topicValue.decoder.OmitsNulls() {
 		return nil
 	}
-	if r.Timestamp <= c.edited.UnixMilli() && !c.namesHiddenColumns() {
+	// The history does not show every rename, so after any DDL, each field may have held a newly hidden column.
+	if r.Timestamp <= c.edited.UnixMilli() && (len(c.output.lineage.versions) > 1 || !c.namesHiddenColumns()) {
 		return nil
 	}
 	t, room := c.output.Table, maxOldRowBytes

@@ -90,6 +90,24 @@ const (
 	EarlyPruning Bug = "EarlyPruning"
 )
 
+// Each of these bugs removes one rule from the decision about a repair.
+const (
+	RepairIgnoresConfiguration Bug = "RepairIgnoresConfiguration"
+	RepairAddsNewKeys          Bug = "RepairAddsNewKeys"
+	RepairMovesHalf            Bug = "RepairMovesHalf"
+	RepairIgnoresOtherWriter   Bug = "RepairIgnoresOtherWriter"
+	RepairIgnoresHistory       Bug = "RepairIgnoresHistory"
+	RepairPublishesAbsentRows  Bug = "RepairPublishesAbsentRows"
+	RepairEmptiesTopic         Bug = "RepairEmptiesTopic"
+	RepairIgnoresOrigin        Bug = "RepairIgnoresOrigin"
+	RepairIgnoresDeleteLimit   Bug = "RepairIgnoresDeleteLimit"
+	RepairIgnoresWriteLimit    Bug = "RepairIgnoresWriteLimit"
+	RepairForgetsWait          Bug = "RepairForgetsWait"
+	RepairSelectsEverything    Bug = "RepairSelectsEverything"
+	RepairIgnoresCauses        Bug = "RepairIgnoresCauses"
+	RepairIgnoresMoves         Bug = "RepairIgnoresMoves"
+)
+
 // Replace declares how to inject a bug. The second argument is a function or method of the
 // calling package. The third is a function literal that replaces it in builds with the bug. The
 // replacement can still call the original:

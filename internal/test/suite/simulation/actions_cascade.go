@@ -56,10 +56,6 @@ func moveParent(w *world, args arguments) {
 	if from == 0 || to == 0 {
 		return
 	}
-	mayOmit := w.scenario.mentions("snapshot=no_data", "snapshot=recovery", "rename", "replace", "swap")
-	if w.db.flavor == event.MariaDB && mayOmit && avoids(w, cascadedKey) {
-		return
-	}
 	// A new version keeps the states of each row distinct.
 	w.app.change(written, child, func(version stamp) []string {
 		return []string{fmt.Sprintf("%s WHERE id = %d", updateRows(child, version), from)}

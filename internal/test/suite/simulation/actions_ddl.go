@@ -8,7 +8,7 @@ import (
 func ddlActions() []action {
 	table := []argument{anyTable()}
 	return []action{
-		{name: "alter", weight: 5, args: []argument{anyTable(), oneOf("add-column", "move-column", "index")}, risks: outdatesRecords, run: inApplication(alterTable)},
+		{name: "alter", weight: 5, args: []argument{anyTable(), oneOf("add-column", "move-column", "index")}, run: inApplication(alterTable)},
 		{name: "alter-key", weight: 2, args: table, risks: endsSnapshots | outdatesRecords, run: inApplication(alterKey)},
 		{name: "alter-values", weight: 2, args: table, then: []string{"snapshot", "wait"}, run: inApplication(alterValues)},
 		{name: "replace", weight: 1, args: table, risks: endsSnapshots | outdatesRecords, run: inApplication(replaceTable)},
@@ -38,9 +38,6 @@ func removeRows(w *world, verb, table string) {
 
 func alterKey(w *world, args arguments) {
 	if strings.Contains(w.app.definitions[args[0]], "FOREIGN KEY") { // it needs the index
-		return
-	}
-	if !w.journal.hasKey(args[0]) && w.scenario.mentions("auto-repair", "schedule", "verify", "busy-repair") && avoids(w, keylessRecords) {
 		return
 	}
 	w.ledger.declareReplay("alter-key", args[0])

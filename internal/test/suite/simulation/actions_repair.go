@@ -7,10 +7,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"go.uber.org/zap"
 
 	"cdcd/internal/health/status"
 	"cdcd/internal/test/env/virtual"
+	"cdcd/internal/verify"
 	"cdcd/offsets"
 )
 
@@ -23,6 +25,8 @@ func repairActions() []action {
 		{name: "sweep", weight: 1, args: []argument{anyTable(), anyInterval()}, run: inApplication(sweepKeys)},
 		{name: "reinsert", weight: 1, args: []argument{anyTable()}, run: inApplication(reinsertRows)},
 		{name: "verify", weight: 2, args: []argument{anyTable(), oneOf("repair", "repair", "report")}, needs: storesMarks, run: requestVerification},
+		{name: "repair-table", args: []argument{anyTable()}, run: func(w *world, args arguments) { runVerify(w.operator, verify.Options{Tables: args}) }},
+		{name: "foreign-write", args: []argument{anyTable()}, run: writeAsOtherProducer},
 		{name: "approve", weight: 1, needs: storesMarks, run: func(w *world, _ arguments) { approveRepairs(w) }},
 		{name: "await-run", weight: 1, needs: settings.verifies, run: func(w *world, _ arguments) {
 			pollUntil(100*time.Millisecond, func() bool { return listVerifications(w).Running != nil })
@@ -87,6 +91,14 @@ func writeWithoutLog(w *world, args arguments) {
 	})
 }
 
+// writeAsOtherProducer repeats the last record of a topic.
+func writeAsOtherProducer(w *world, args arguments) {
+	topic := w.cluster.settings.changeTopic(args[0])
+	w.ledger.declare(damage{source: "foreign-write", defects: repeats | reread, evidence: byNothing, topic: topic})
+	last := lastOf(w.broker.read(w.ctx, topic))
+	check(w.broker.client.ProduceSync(w.ctx, &kgo.Record{Topic: topic, Key: last.Key, Value: last.Value, Headers: last.Headers}).FirstErr())
+}
+
 // sweepKeys changes one key after another, so that some still differ when a repair reads them.
 func sweepKeys(w *world, args arguments) {
 	table := args[0]
@@ -148,7 +160,7 @@ func approveRepairs(w *world) {
 	var request status.ApproveRequest
 	for _, v := range listVerifications(w).Outputs {
 		if v.Wait != nil {
-			request.Repairs = append(request.Repairs, status.Approval{Output: v.Output, Deletes: v.Wait.Deletes, Through: v.Wait.Through})
+			request.Repairs = append(request.Repairs, v.Wait.Approve(v.Output))
 			w.repairs.recordApproval(topicOf(w.cluster.settings, v.Output), v.Wait.Deletes) // a failed request may have an effect
 		}
 	}

@@ -8,35 +8,64 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"cdcd/internal/mark"
+	"cdcd/internal/verify"
 	"cdcd/offsets"
 )
 
 // conclude ends every run that has passed its audit: the repairs must remove the damage, and the connector
 // must then publish new changes exactly.
 func conclude(w *world) {
-	for _, prepare := range []func(*world) (acted bool){deleteBlockedTopics, avoidFilteredDeletes, avoidUnknownDefinitions, deleteRekeyedTopics, avoidRenamedRows} {
-		if prepare(w) && !settle(w) {
-			return
-		}
+	if deleteBlockedTopics(w) && !settle(w) {
+		return
 	}
+	settled := time.Now()
 	auditRepairs(w)
-	if w.cluster.settings.level() < offsets.Level4 {
+	if w.cluster.settings.level() < offsets.Newest {
 		w.operator.finalize()
 	}
+	auditNeeded(w, settled)
+	if !followSteps(w) {
+		return
+	}
+	settled = time.Now()
 	repairTopics(w)
+	auditNeeded(w, settled)
 	writeStrictly(w)
 }
 
-// deleteRekeyedTopics begins the rebuild of each topic that has records from before its table had a key.
-func deleteRekeyedTopics(w *world) (acted bool) {
-	for topic, table := range w.cluster.settings.outputs() {
-		isKeyless := func(r *kgo.Record) bool { return r.Key == nil }
-		if w.ledger.wasTouched(table, []string{"alter-key"}) && forecastRepair(w, topic, table).refusal == "" && slices.ContainsFunc(w.broker.read(w.ctx, topic), isKeyless) {
-			beginRebuild(w, table)
-			acted = true
+// followSteps does what the marks print before their commands. It reports whether the connector has caught up.
+func followSteps(w *world) bool {
+	w.repairs.manual.Store(true)
+	for _, remedy := range []mark.Remedy{mark.ByRestart, mark.ByRebuild} {
+		if remedy == mark.ByRebuild { // a verification may find that obstacle, also before finalize
+			repairMarked(w)
+			runVerify(w.operator, verify.Options{})
+		}
+		tables := listRemedied(w, remedy)
+		for _, table := range tables {
+			if w.trace.count("remedy", string(remedy)); remedy == mark.ByRestart {
+				w.play([]step{{action: "resume"}})
+			} else if !hasKeylessRecords(w, w.cluster.settings.changeTopic(table)) && !w.ledger.wasTouched(table, []string{"alter-key"}) {
+				w.trace.violate("rebuild without a cause", "%+v", w.cluster.raft.marks())
+			} else {
+				beginRebuild(w, table)
+			}
+		}
+		if len(tables) > 0 && !settle(w) {
+			return false
 		}
 	}
-	return acted
+	return true
+}
+
+// listRemedied returns the tables that have a mark with a remedy.
+func listRemedied(w *world, remedy mark.Remedy) (tables []string) {
+	for _, m := range w.cluster.raft.marks() {
+		if m.Remedy() == remedy {
+			tables = append(tables, m.Output.Table.String())
+		}
+	}
+	return slices.Compact(tables)
 }
 
 // deleteBlockedTopics follows the runbook for a hanging transaction that a connector without transactions cannot end.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cdcd/connector"
+	"cdcd/internal/health/humanize"
 	"cdcd/internal/test/env/virtual"
 )
 
@@ -27,6 +28,8 @@ func expectations() []action {
 		{name: "expect-history", args: []argument{anyTable(), numberBelow(100)}, run: expectHistory},
 		{name: "expect-runs", args: []argument{anyTable(), numberBelow(100), numberBelow(100)}, run: expectRuns},
 		{name: "await-wait", takesText: true, run: awaitWait},
+		{name: "expect-no-wait", run: expectNoWait},
+		{name: "expect-fix", takesText: true, run: expectFix},
 		{name: "await-status", takesText: true, run: awaitStatus},
 		{name: "expect-status", takesText: true, run: expectStatus},
 		{name: "expect-log", takesText: true, run: func(w *world, args arguments) { expectLogged(w, args[0], true) }},
@@ -67,6 +70,23 @@ func awaitWait(w *world, args arguments) {
 	}
 	if pollUntil(time.Second, waits); !waits() {
 		w.trace.violate("expectation", "the verifications are %+v, want a wait because of %q", listVerifications(w), args[0])
+	}
+}
+
+func expectNoWait(w *world, _ arguments) {
+	if list := listVerifications(w); list.Waiting > 0 {
+		w.trace.violate("expectation", "a repair waits: %s", list.Problem)
+	}
+}
+
+// expectFix requires that the instructions of a mark contain a string.
+func expectFix(w *world, args arguments) {
+	var text string
+	for _, m := range must(verifiedConnector{w.cluster}.Marks(w.ctx)).Marks {
+		text += fmt.Sprint(humanize.Fix(m))
+	}
+	if !strings.Contains(text, args[0]) {
+		w.trace.violate("expectation", "the marks print %s, want %q", text, args[0])
 	}
 }
 

@@ -101,7 +101,7 @@ func drawSettings(r *rand.Rand) settings {
 			}
 		}
 		if s.level() < offsets.Level5 {
-			s["exclude-helpers"] = "off"
+			s["exclude-helpers"], s["explained-deletes"], s["max-writes"] = "off", "off", "default"
 		}
 		if s.validate() == nil {
 			return s

@@ -14,28 +14,15 @@ const (
 	hangingState = "hanging-state"
 	// missingFingerprint is a restore that gets no mark, because snapshot.mode=initial_only stored the position.
 	missingFingerprint = "missing-fingerprint"
-	// keylessRecords is a verification that clears a mark although it cannot compare the records without a key.
-	keylessRecords = "keyless-records"
 	// expiredMark is a table that returns to a topic with its old rows, after their mark has expired.
 	expiredMark = "expired-mark"
-	// filteredDeletes is a key that no repair deletes, because the connector has a Filter.
-	filteredDeletes = "filtered-deletes"
-	// renamedRows is a row that a repair omits, because its table was once renamed.
-	renamedRows = "renamed-rows"
-	// unknownDefinition is a mark whose printed remedy fails, because the table's definition is unknown.
-	unknownDefinition = "unknown-definition"
-	// cascadedKey is a key that a cascade has moved, and that a repair deletes without adding the new one.
-	cascadedKey = "cascaded-key"
 	// unfencedWrite is a late request that gets no mark, because the session that it overwrites ends before its next
 	// check, or raft lacks its producer ID.
 	unfencedWrite = "unfenced-write"
 )
 
 func knownFaults() []string {
-	return []string{
-		purgedRestore, undoneDefinition, hangingState, missingFingerprint, keylessRecords, expiredMark,
-		filteredDeletes, renamedRows, unknownDefinition, cascadedKey, unfencedWrite,
-	}
+	return []string{purgedRestore, undoneDefinition, hangingState, missingFingerprint, expiredMark, unfencedWrite}
 }
 
 func knownOptions() (list []option) {
@@ -72,35 +59,4 @@ func avoidUndoneDefinition(w *world) {
 	if hasDDL && w.trace.occurred("effect", "hidden-undo") && avoids(w, undoneDefinition) {
 		w.operator.reset(connector.ToNow)
 	}
-}
-
-func avoidFilteredDeletes(w *world) (acted bool) {
-	if acted = w.cluster.settings.filters() && avoids(w, filteredDeletes); acted {
-		w.operator.edit("drops=truncates")
-	}
-	return acted
-}
-
-// avoidUnknownDefinitions writes to each such table. The connector then stops, and asks for its definition.
-func avoidUnknownDefinitions(w *world) (acted bool) {
-	for _, table := range listCaptured(w) {
-		if w.ledger.mayBeUnknown(table) && avoids(w, unknownDefinition) {
-			inApplication(writeRows)(w, arguments{table, "0"})
-			acted = true
-		}
-	}
-	return acted
-}
-
-func avoidRenamedRows(w *world) (acted bool) {
-	for _, table := range listCaptured(w) {
-		topic := w.cluster.settings.changeTopic(table)
-		if w.ledger.wasRenamed(table) && w.cluster.settings.outputs()[topic] != "" && hadUnpublishedRow(w, topic, table) && avoids(w, renamedRows) {
-			requestSnapshot(w, arguments{table, "blocking", "all"})
-			settle(w)
-			requestVerification(w, arguments{table, "repair"}) // an earlier run may have given up
-			acted = true
-		}
-	}
-	return acted
 }

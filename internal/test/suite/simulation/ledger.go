@@ -133,6 +133,17 @@ func (l *ledger) wasTouched(table string, causes []string) bool {
 	})
 }
 
+func (l *ledger) countTouches(table, cause string) (n int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, t := range l.touches {
+		if t == (touch{cause, table}) {
+			n++
+		}
+	}
+	return n
+}
+
 // mayBeUnknown reports whether the connector may lack the definition of a table.
 func (l *ledger) mayBeUnknown(table string) bool {
 	return l.wasTouched(table, []string{"hidden-alter", "reloaded"}) || l.hasDoubtfulRename(table)

@@ -48,6 +48,25 @@ func TestMutants(t *testing.T) {
 	}
 }
 
+// TestMutants_RepairRules requires that the kept scenarios notice the removal of each rule of package decide.
+func TestMutants_RepairRules(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
+	for _, bug := range []mutant.Bug{
+		mutant.RepairIgnoresConfiguration, mutant.RepairAddsNewKeys, mutant.RepairMovesHalf, mutant.RepairIgnoresOtherWriter, mutant.RepairIgnoresHistory,
+		mutant.RepairPublishesAbsentRows, mutant.RepairEmptiesTopic, mutant.RepairIgnoresOrigin, mutant.RepairIgnoresDeleteLimit, mutant.RepairIgnoresWriteLimit,
+		mutant.RepairForgetsWait, mutant.RepairSelectsEverything, mutant.RepairIgnoresCauses, mutant.RepairIgnoresMoves,
+	} {
+		t.Run(string(bug), func(t *testing.T) {
+			overlay := must(mutant.Overlay(must(filepath.Abs("../../../..")), t.TempDir(), bug))
+			out, _ := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-run=^TestKept$/^repair-", "-count=1", "-overlay", overlay).CombinedOutput()
+			failed := regexp.MustCompile(`--- FAIL: TestKept/(\S+)`).FindAllString(string(out), -1)
+			if t.Log(failed); failed == nil {
+				t.Errorf("no scenario fails:\n%s", out)
+			}
+		})
+	}
+}
+
 // simulateInBuild runs TestSimulation for some time, with additional flags for go test.
 func simulateInBuild(t *testing.T, duration string, flags ...string) (output string, err error) {
 	t.Helper()

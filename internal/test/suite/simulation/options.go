@@ -143,15 +143,19 @@ func hideOptions() []option {
 
 const verifyInterval = time.Minute
 
-// repairOptions need level 4.
+// repairOptions need level 4 or 5.
 func repairOptions() []option {
-	limit := func(name string) value {
-		return value{name: name, weight: 1, props: property.Map{"cdcd.repair.max.deletes": name}}
+	limit := func(keys string) option {
+		set := func(name string) value {
+			return value{name: name, weight: 1, props: property.Map{"cdcd.repair.max." + keys: name}}
+		}
+		return option{"max-" + keys, false, []value{{name: "default", weight: 3}, set("0"), set("100%")}}
 	}
 	return []option{
 		toggle("auto-repair", 33, property.Map{"cdcd.repair.mode": "auto"}, "busy-repair", "await-run"),
 		toggle("schedule", 10, property.Map{"cdcd.verify.interval.ms": fmt.Sprint(verifyInterval.Milliseconds())}, "hidden-write", "await-run"),
-		{"max-deletes", false, []value{{name: "default", weight: 3}, limit("0"), limit("100%")}},
+		limit("deletes"), limit("writes"),
+		toggle("explained-deletes", 30, property.Map{"cdcd.repair.explained.deletes": "allow"}, "truncate"),
 		{"keep-keys", false, []value{{name: "off", weight: 9}, {name: "on", weight: 1, props: property.Map{"cdcd.repair.exclude.list": contractTable}}}},
 	}
 }

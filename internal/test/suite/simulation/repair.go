@@ -9,6 +9,7 @@ import (
 
 	"cdcd/connector"
 	"cdcd/internal/health/status"
+	"cdcd/internal/mark"
 	"cdcd/internal/test/env/virtual"
 	"cdcd/internal/verify"
 	"cdcd/internal/verify/repair"
@@ -18,18 +19,13 @@ import (
 
 // repairTopics runs the printed remedy of the marks, and then repairs the damage that cdcd cannot know of.
 func repairTopics(w *world) {
-	w.repairs.manual.Store(true)
 	marked := map[string]defect{}
 	for topic := range w.cluster.settings.outputs() {
 		marked[topic] = markedDefects(w, topic)
 	}
 	repairMarked(w)
-	for topic, table := range w.cluster.settings.outputs() {
-		if f := forecastRepair(w, topic, table); f.keepsHidden && f.refusal == "" && markedDefects(w, topic) != 0 {
-			runVerify(w.operator, false, table) // this also deletes the retained keys
-		}
-	}
-	report := runVerify(w.operator, false)
+	deleteExtra(w, marked)
+	report := runVerify(w.operator, verify.Options{})
 	if w.cluster.settings.isOn("schedule") { // a concurrent run may have seen the differences, and marked them again
 		virtual.Sleep(verifyInterval / 4)
 		repairMarked(w)
@@ -41,6 +37,8 @@ func repairTopics(w *world) {
 		case !w.app.exists(table):
 		case i < 0:
 			w.trace.violate("omitted from a repair", "topic %s", topic)
+		case f.refusal == "rebuild", f.refusal == "unknown definition" && markedDefects(w, topic) != 0:
+			w.trace.violate("mark after a repair", "topic %s still has the obstacle %q: %+v", topic, f.refusal, w.cluster.raft.marks())
 		case f.refusal == "":
 			w.trace.count("repair", "complete")
 			f.checkRows(w, topic, table, describeResult(report.Results[i]))
@@ -54,6 +52,22 @@ func repairTopics(w *world) {
 	}
 }
 
+// deleteExtra runs the command of the marks that print --delete-extra. No key without a row may remain.
+func deleteExtra(w *world, marked map[string]defect) {
+	for _, table := range listRemedied(w, mark.ByDeletes) {
+		w.trace.count("remedy", string(mark.ByDeletes))
+		report := runVerify(w.operator, verify.Options{Marked: true, DeleteExtra: true, Tables: []string{table}})
+		for _, r := range report.Results {
+			if marked[r.Topic] &^= lacksDeletes; listDifferences(w, r.Topic, table)&extra != 0 {
+				w.trace.violate("wrong after a repair", "topic %s has extra keys; the outcome is %s", r.Topic, describeResult(r))
+			}
+		}
+	}
+	if tables := listRemedied(w, mark.ByDeletes); tables != nil {
+		w.trace.violate("mark after a repair", "--delete-extra did not end the marks of %v", tables)
+	}
+}
+
 // isRefused reports whether a repair has left a topic as it was, has not called a different one equal, and has
 // kept the marks of its differences.
 func isRefused(w *world, r *verify.Result, topic string, marked defect) bool {
@@ -64,21 +78,19 @@ func isRefused(w *world, r *verify.Result, topic string, marked defect) bool {
 
 func repairMarked(w *world) {
 	if w.cluster.owner().manager.Marks(connectorName).Len() > 0 {
-		runVerify(w.operator, true)
+		runVerify(w.operator, verify.Options{Marked: true})
 	}
 }
 
 // runVerify runs cdcd verify --repair.
-func runVerify(o *operator, marked bool, tables ...string) *verify.Report {
+func runVerify(o *operator, options verify.Options) *verify.Report {
 	cfg := must(o.cluster.parse(o.cluster.settings))
 	topics := must(topic.Open(o.ctx, topic.Config{Kafka: kafkaTarget(cfg, o.host, zap.NewNop()).Config, Timeout: commandTimeout}))
 	defer topics.Close()
-	report, err := verify.Run(o.ctx, verify.Options{
-		Config: &cfg, Daemon: verifiedConnector{o.cluster}, Topics: topics, Marked: marked, Tables: tables,
-		WorkDir: o.cluster.worker.DataDir, MaxFindings: 1,
-		Confirm: func(context.Context, *verify.Report) (bool, error) { return true, nil },
-	})
-	return must(report, err)
+	options.Config, options.Daemon, options.Topics = &cfg, verifiedConnector{o.cluster}, topics
+	options.WorkDir, options.MaxFindings = o.cluster.worker.DataDir, 1
+	options.Confirm = func(context.Context, *verify.Report) (bool, error) { return true, nil }
+	return must(verify.Run(o.ctx, options))
 }
 
 // verifiedConnector implements [verify.Daemon].

@@ -110,6 +110,9 @@ func auditDeletes(w *world, topic, table string) {
 	}
 	limit, isLimited := map[string]int64{"default": 10, "0": 0}[w.cluster.settings["max-deletes"]]
 	limit *= int64(1 + w.trace.times("action", "lose-data-dir", "restore-data-dir", "downtime")) // raft holds the count for a day
+	if w.trace.occurred("option", "explained-deletes=on") {                                      // those deletes need no approval
+		limit += int64(keyRange * w.ledger.countTouches(table, "truncate"))
+	}
 	if approved := w.repairs.approvedDeletes(topic); isLimited && total > limit+approved {
 		w.trace.violate("too many deletes", "repairs deleted %d keys of topic %s, with a limit of %d and %d approved", total, topic, limit, approved)
 	}
@@ -121,6 +124,18 @@ func auditWrites(w *world) {
 		auditOrder(w, write)
 		if d := write.record.compareTombstones(); d != 0 {
 			w.trace.violate(d.String(), "a repair wrote %s to topic %s", write.record, write.topic)
+		}
+	}
+}
+
+// auditNeeded requires that the repairs since a time have written no row that its last record already had.
+func auditNeeded(w *world, since time.Time) {
+	for _, write := range w.repairs.listWrites() {
+		r, table := write.record, allOutputs()[write.topic]
+		// The journal omits the hidden column, and the one that touchRows increments is in record.seen.
+		changedOthers := w.ledger.wasTouched(table, []string{"renamed-column", "hiding-edited"}) || w.trace.occurred("option", "drops=unchanged")
+		if r.op == "r" && r.written.After(since) && r.after == write.previous.after && r.seen == write.previous.seen && !changedOthers {
+			w.trace.violate("repair wrote an equal row", "topic %s, key %d: %s after %s", write.topic, write.id-firstID, r, write.previous)
 		}
 	}
 }

@@ -1,10 +1,14 @@
 package simulation
 
 import (
+	"bytes"
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"cdcd/internal/mark"
+	"cdcd/schema"
 )
 
 // forecast is what a repair must leave of a topic's damage. It depends only on the scenario.
@@ -19,7 +23,8 @@ type forecast struct {
 func forecastRepair(w *world, topic, table string) forecast {
 	s := w.cluster.settings
 	f := forecast{
-		omitsRows: topic != contractTopic && w.trace.occurred("option", "snapshot=no_data", "snapshot=recovery"),
+		omitsRows: topic != contractTopic && w.trace.occurred("option", "snapshot=no_data", "snapshot=recovery") ||
+			!w.repairs.manual.Load() && w.trace.occurred("action", "dismiss", "stop-snapshot"),
 		keepsKeys: s.keepsKeys(table),
 	}
 	f.keepsHidden = f.keepsKeys && w.ledger.wasTouched(table, []string{"hiding-edited"}) && listDifferences(w, topic, table)&extra != 0
@@ -28,12 +33,26 @@ func forecastRepair(w *world, topic, table string) forecast {
 		f.refusal = "no table"
 	case !w.journal.hasKey(table):
 		f.refusal = "no key"
-	case s["drops"] == "updates" && topic != contractTopic:
+	case (s["drops"] == "updates" || s["drops"] == "filtered" && s.isFiltered(topic)) && topic != contractTopic:
 		f.refusal = "skipped updates"
+	case w.ledger.mayBeUnknown(table) && isUnknown(w, table):
+		f.refusal = "unknown definition"
+	case hasKeylessRecords(w, topic) && markedDefects(w, topic) != 0:
+		f.refusal = "rebuild"
 	case s.isOn("override") && table == "shop.items":
 		f.refusal = "select override"
 	}
 	return f
+}
+
+// isUnknown reports whether the connector lacks the definition of a table.
+func isUnknown(w *world, table string) bool {
+	current, _, _ := verifiedConnector{w.cluster}.Tables(w.ctx)
+	return slices.ContainsFunc(current, func(t *schema.Table) bool { return t.Unread != "" && t.ID.String() == table })
+}
+
+func hasKeylessRecords(w *world, topic string) bool {
+	return slices.ContainsFunc(w.broker.read(w.ctx, topic), func(r *kgo.Record) bool { return r.Key == nil && !bytes.Contains(r.Value, []byte(`"op":"t"`)) })
 }
 
 // permits reports whether a row may still differ. An omitted row needs the same evidence as before the repair.
@@ -83,16 +102,6 @@ func hasUnpublishedRow(w *world, topic, table string) bool {
 		}
 	}
 	return false
-}
-
-// hadUnpublishedRow also accepts a row whose first record is an update or a delete.
-func hadUnpublishedRow(w *world, topic, table string) bool {
-	for _, c := range rowChecks(w, topic, table) {
-		if len(c.records) > 0 && c.records[0].before.exists() {
-			return true
-		}
-	}
-	return hasUnpublishedRow(w, topic, table)
 }
 
 // hadOmittedRow reports whether a row has no record, or had none at some time and was then updated, deleted or read by a snapshot.

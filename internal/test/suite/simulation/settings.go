@@ -92,8 +92,11 @@ func (s settings) hasSignalTable() bool    { return s.isOn("signal-table") || s.
 func (s settings) level() offsets.Level    { return offsets.Level(must(strconv.Atoi(s["level"]))) }
 func (s settings) verifies() bool          { return s.isOn("auto-repair") || s.isOn("schedule") }
 
-// filters reports whether the connector has the transform Filter.
-func (s settings) filters() bool { return s["drops"] == "filtered" || s["drops"] == "letters" }
+// isFiltered reports whether the transform Filter applies to a topic.
+func (s settings) isFiltered(topic string) bool {
+	props := s.properties()
+	return props["transforms"] != "" && regexp.MustCompile("^"+props["transforms."+props["transforms"]+".topic.regex"]+"$").MatchString(topic)
+}
 
 // keepsKeys reports whether cdcd.repair.exclude.list names a table.
 func (s settings) keepsKeys(table string) bool { return s.isOn("keep-keys") && table == contractTable }
