@@ -153,12 +153,18 @@ func TestCompare_AddedColumnInEachConverter(t *testing.T) {
 
 // A repair deletes a key whose values select no row.
 func TestKeyValues_AmbiguousKey(t *testing.T) {
+	const numbers = "bigint.unsigned.handling.mode=precise;key.converter.decimal.format=NUMERIC"
 	for name, c := range map[string]struct {
 		written, current, column, changes string
 		value                             any
 		mapped                            bool
 	}{
 		"widened":       {avro, avro, "INT", "MODIFY k BIGINT", 1, true},
+		"to decimal":    {numbers, numbers, "INT", "MODIFY k BIGINT UNSIGNED", 1, true},
+		"from decimal":  {numbers, numbers, "DECIMAL(9,0)", "MODIFY k INT", decimal(1), true},
+		"named decimal": {avro, avro, "DECIMAL(9,0)", "MODIFY k INT", decimal(1), true},
+		"from ENUM":     {"", "", "ENUM('a')", "MODIFY k CHAR(1)", event.Value{Kind: event.Enum, Num: 1}, true},
+		"to date":       {"", "", "INT", "MODIFY k DATE", 1, false},
 		"same unit":     {avro, avro, "DATETIME", "MODIFY k DATETIME(3)", day(1), true},
 		"unit":          {avro, avro, "DATETIME", "MODIFY k DATETIME(6)", day(1), false},
 		"unnamed unit":  {"", "", "DATETIME", "MODIFY k DATETIME(6)", day(1), false},

@@ -107,13 +107,18 @@ func (c *Comparer) KeyValues(ctx context.Context, r *topic.Record) (values []dec
 // the key of a row that exists.
 func (c *Comparer) mayHaveOtherUnit(got *cell) bool {
 	s := got.field.schema
-	if got.written.LogicalName() != "" {
-		return hasOtherLogicalType(got)
+	if name := got.written.LogicalName(); name != "" { // the decoder has applied the record's own scale
+		return haveOtherTimeUnits(&shape.Schema{Name: name}, s)
 	}
 	return slices.ContainsFunc(c.versions(), func(old version) bool {
 		f := old.key.members[got.fieldID]
-		return f != nil && (f.schema.Name != s.Name || f.schema.Scale() != s.Scale())
+		return f != nil && (haveOtherTimeUnits(f.schema, s) || f.schema.Scale() != s.Scale())
 	})
+}
+
+// haveOtherTimeUnits reports whether two types differ, and at least one is a date or time.
+func haveOtherTimeUnits(a, b *shape.Schema) bool {
+	return a.Name != b.Name && (timeUnit(a) != nil || timeUnit(b) != nil)
 }
 
 // RecordKey returns the printable key of a record, or "" if it has no decodable key.

@@ -2,7 +2,6 @@ package workload
 
 import (
 	"slices"
-	"strings"
 
 	"cdcd/internal/test/env/sqlgen"
 	"cdcd/internal/test/suite/audit/oracle"
@@ -28,7 +27,6 @@ var faults = []fault{
 	{"cascaded-key", situation.cascadesToDoubtfulKey, checks{oracle.FalselyClear}},
 	{"virtual-time-zone", situation.computesOutsideUTC, checks{oracle.Unreported, oracle.FalselyClear, oracle.HarmfulRepair}},
 	{"key-change", situation.changesKey, checks{oracle.HarmfulRepair, oracle.Unrepaired, oracle.FailedRemedy}},
-	{"retyped-key", situation.changesKeyType, checks{oracle.Unrepaired, oracle.FailedRemedy}},
 	{"outdated-rewrite", situation.verifiesOutdatedRecords, checks{oracle.NeedlessWrite}},
 	{"renamed-table", situation.addsRowsAfterRename, checks{oracle.Unrepaired}},
 	{"keyless-record", situation.suspendsKey, checks{oracle.Stop, oracle.FailedRemedy}},
@@ -82,14 +80,6 @@ func (s situation) changesKey() bool {
 		changesSchema := s.Format == oracle.Debezium && (old.ColumnType != c.ColumnType || old.Default != c.Default)
 		return s.inKey(c) && (changesSchema || s.rewrites(old, c) || (*old != *c && s.has(addsKeys)))
 	})
-}
-
-// changesKeyType reports whether a key column becomes a BIGINT UNSIGNED, which is a decimal for cdcd init, or ceases to be one.
-func (s situation) changesKeyType() bool {
-	isDecimal := func(c *sqlgen.Column) bool {
-		return c.DataType == "bigint" && strings.Contains(c.ColumnType, "unsigned")
-	}
-	return s.Format == oracle.Init && s.anyKept(func(old, c *sqlgen.Column) bool { return s.inKey(c) && isDecimal(old) != isDecimal(c) })
 }
 
 // rewrites reports whether an equal value may get other bytes.
