@@ -55,6 +55,7 @@ func (b *Inbox) Barrier(ctx context.Context, r repair.BarrierRequest, committed 
 	sameStream := h != nil && h == b.handler.Load()
 	if response.Streaming = response.Reached || sameStream; response.Streaming {
 		response.Server = net.JoinHostPort(h.login.Host, strconv.Itoa(int(h.login.Port)))
+		response.ServerID, response.Instance = h.server.ServerID, h.server.Instance
 	}
 	state := committed()
 	response.Snapshots = unfinishedSnapshots(state)

@@ -133,21 +133,31 @@ func (r *pooledReader) acquireConn(ctx context.Context) (*source.Server, error) 
 	return Dial(ctx, r.cfg, r.info)
 }
 
-// Dial opens a connection for reading chunks and verifies that it reaches the same server as
-// the binlog stream. Multi-statement queries are disabled, because signals contain user-defined
-// SQL conditions.
+// maxDials limits the attempts to reach the stream's server through a load balancer.
+const maxDials = 20
+
+// Dial opens a connection for reading chunks to the server of the binlog stream, which ServerID and,
+// unless it is empty, Instance identify. It returns [binlog.ErrMoved] if every attempt reaches another
+// server. Multi-statement queries are disabled, because signals contain user-defined SQL conditions.
 func Dial(ctx context.Context, cfg source.Config, known source.ServerInfo) (*source.Server, error) {
-	// Strict mode prevents the server from silently truncating a watermark.
-	s, err := source.DialUser(ctx, cfg, append(snapshot.Settings(),
-		"SET sql_mode = 'ALLOW_INVALID_DATES,STRICT_ALL_TABLES'", "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ")...)
-	if err != nil {
-		return nil, err
+	for range maxDials {
+		// Strict mode prevents the server from silently truncating a watermark.
+		s, err := source.DialUser(ctx, cfg, append(snapshot.Settings(),
+			"SET sql_mode = 'ALLOW_INVALID_DATES,STRICT_ALL_TABLES'", "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ")...)
+		if err != nil {
+			return nil, err
+		}
+		var info source.ServerInfo
+		if err := source.InspectVariables(ctx, s, &info); err != nil {
+			return nil, errors.Join(err, binlog.ErrMoved, s.Close())
+		}
+		if info.ServerID == known.ServerID && (known.Instance == "" || info.Instance == known.Instance) {
+			return s, nil
+		}
+		_ = s.Quit() // nothing was written
 	}
-	info := known
-	if err := source.InspectVariables(ctx, s, &info); err != nil || info.ServerID != known.ServerID || info.Instance != known.Instance {
-		return nil, errors.Join(err, binlog.ErrMoved, s.Close()) // positions are not valid on another server
-	}
-	return s, nil
+	return nil, fmt.Errorf("%w: none of %d connections to %s reached server %s, from which the connector streams; if the address is a load balancer, route it to that server",
+		binlog.ErrMoved, maxDials, cfg.Address(), strings.TrimSpace(known.ServerID+" "+known.Instance))
 }
 
 // readWithBounds reads a chunk and determines the binlog range in which the read took place.

@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,10 +20,19 @@ func (v *verifier) barrier(ctx context.Context) error {
 	if err := v.awaitConnector(ctx, repair.BarrierRequest{}); err != nil {
 		return err
 	}
-	if v.status.Server != v.address {
+	if v.streamServer() != v.server {
 		return tableError{errServerChanged}
 	}
 	return nil
+}
+
+// serverIdentity identifies a server, whose address may also reach others. See [repair.BarrierResponse].
+type serverIdentity struct{ address, id, instance string }
+
+// streamServer returns the stream's server at the last barrier. Release 0.4 reports only the server of
+// the position, which does not distinguish MariaDB servers with the same server_id.
+func (v *verifier) streamServer() serverIdentity {
+	return serverIdentity{v.status.Server, cmp.Or(v.status.ServerID, v.status.Position.Server), v.status.Instance}
 }
 
 // awaitConnector waits until the connector has committed its server's current binlog.

@@ -37,7 +37,7 @@ type verifier struct {
 	meter   meter
 	status  repair.BarrierResponse // the response to the last barrier
 	db      *rows.DB
-	address string // the address of db
+	server  serverIdentity // the server of db
 	outputs map[outputID]*compare.Output
 	tasks   []task
 	report  Report
@@ -206,17 +206,17 @@ func (v *verifier) connect(ctx context.Context) error {
 	for _, o := range outputs {
 		v.outputs[outputID{o.Table.ID, o.Name}] = o
 	}
-	v.address = v.status.Server
+	v.server = v.streamServer()
 	server := v.Config.Source()
 	if list := server.List; list != nil {
-		if i := slices.IndexFunc(list.Endpoints, func(e source.Endpoint) bool { return e.String() == v.address }); i >= 0 {
+		if i := slices.IndexFunc(list.Endpoints, func(e source.Endpoint) bool { return e.String() == v.server.address }); i >= 0 {
 			server = server.At(list.Endpoints[i])
 		}
 	}
-	if server.Address() != v.address {
-		return fmt.Errorf("the connector streams from %s, but its configuration resolves to %s here; run the command again on the connector's node", v.address, server.Address())
+	if server.Address() != v.server.address {
+		return fmt.Errorf("the connector streams from %s, but its configuration resolves to %s here; run the command again on the connector's node", v.server.address, server.Address())
 	}
-	v.db, err = rows.Open(ctx, server, v.Throttle)
+	v.db, err = rows.Open(ctx, server, source.ServerInfo{ServerID: v.server.id, Instance: v.server.instance}, v.Throttle)
 	return err
 }
 

@@ -33,19 +33,24 @@ func (d *laggingDaemon) Barrier(_ context.Context, r repair.BarrierRequest) (rep
 		return repair.BarrierResponse{}, errInterrupted
 	}
 	if r.Position.IsZero() {
-		r.Position = event.Position{File: "binlog.000001", Offset: d.requests}
+		r.Position = event.Position{Server: "1", File: "binlog.000001", Offset: d.requests}
 	}
 	return repair.BarrierResponse{Streaming: true, Server: "a", Position: r.Position, Reached: d.requests >= r.Position.Offset+5}, nil
 }
 
 func TestBarrier_KeepsItsPositionAcrossErrors(t *testing.T) {
 	for _, c := range []struct {
-		address string
+		server  serverIdentity
 		timeout time.Duration
 		want    error
-	}{{"a", time.Minute, nil}, {"b", time.Minute, errServerChanged}, {"a", 30 * time.Millisecond, errInterrupted}} {
+	}{
+		{serverIdentity{"a", "1", ""}, time.Minute, nil},
+		{serverIdentity{"b", "1", ""}, time.Minute, errServerChanged},
+		{serverIdentity{"a", "2", ""}, time.Minute, errServerChanged},
+		{serverIdentity{"a", "1", ""}, 30 * time.Millisecond, errInterrupted},
+	} {
 		synctest.Test(t, func(t *testing.T) {
-			v := &verifier{Options: Options{Daemon: &laggingDaemon{}, Timeout: c.timeout}, address: c.address}
+			v := &verifier{Options: Options{Daemon: &laggingDaemon{}, Timeout: c.timeout}, server: c.server}
 			if err := v.barrier(t.Context()); !errors.Is(err, c.want) {
 				t.Errorf("got %v, want %v", err, c.want)
 			}

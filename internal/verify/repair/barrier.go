@@ -47,6 +47,10 @@ type BarrierResponse struct {
 	Streaming bool           `json:"streaming"`
 	Server    string         `json:"server,omitempty"` // host:port; empty unless Streaming
 	Snapshots []Snapshot     `json:"snapshots,omitempty"`
+	// ServerID and Instance identify the server of the stream, as in source.ServerInfo. Its address may also
+	// reach other servers. They are empty unless Streaming, and if Protocol is 0.
+	ServerID string `json:"server_id,omitempty"`
+	Instance string `json:"instance,omitempty"`
 	// Protocol is [Protocol], or 0 if the connector runs on release 0.4 or older.
 	Protocol int `json:"protocol,omitempty"`
 	// Suspended lists the snapshots that restart when a table is renamed to their name.

@@ -20,7 +20,7 @@ import (
 const reconnectTimeout = 3 * time.Second
 
 // DB is a connection to one server. It reconnects after a transient error, and fails with
-// binlog.ErrMoved if it then reaches another server. It is not safe for concurrent use.
+// binlog.ErrMoved if it then reaches only other servers. It is not safe for concurrent use.
 type DB struct {
 	cfg     source.Config
 	info    source.ServerInfo
@@ -28,13 +28,14 @@ type DB struct {
 	conn    *source.Server // nil until the next query
 }
 
-// Open inspects the server. The limiter, which may be nil, applies to all tables together.
-func Open(ctx context.Context, cfg source.Config, limiter *throttle.Limiter) (*DB, error) {
+// Open connects to the server that stream identifies, as [incremental.Dial] does, and inspects it. The
+// limiter, which may be nil, applies to all tables together.
+func Open(ctx context.Context, cfg source.Config, stream source.ServerInfo, limiter *throttle.Limiter) (*DB, error) {
 	cfg, err := cfg.Choose(ctx, "")
 	if err != nil {
 		return nil, err
 	}
-	conn, err := source.Dial(ctx, cfg)
+	conn, err := incremental.Dial(ctx, cfg, stream)
 	if err != nil {
 		return nil, err
 	}

@@ -39,8 +39,11 @@ func newFixture(t *testing.T, version mysqltest.Version, limits throttle.Limits)
 	s := mysqltest.Shared(t, version)
 	f := &fixture{t: t, server: s, database: s.Database(t)}
 	cfg := source.Config{Host: s.Host, Port: uint16(s.Port), User: s.User, Password: redact.NewSecret(s.Password), KeyInClear: true}
-	var err error
-	f.db, err = Open(t.Context(), cfg, throttle.New(limits))
+	conn, err := source.Dial(t.Context(), cfg)
+	check(t, err)
+	info, err := conn.Inspect(t.Context())
+	check(t, errors.Join(err, conn.Quit()))
+	f.db, err = Open(t.Context(), cfg, info, throttle.New(limits))
 	check(t, err)
 	t.Cleanup(func() { _ = f.db.Close() })
 	return f
