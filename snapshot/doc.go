@@ -20,6 +20,7 @@
 //	status.go         progress statistics
 //	increment.go      chunks of an incremental snapshot
 //	scan.go           the same queries, streamed in batches
+//	virtual.go        reading virtual columns with the server's time_zone and sql_mode
 //	key_set.go        selecting rows by key values
 //	window.go         keys that changed while a view was opened or a chunk was read
 //	dropped.go        the effect of a change that the stream may drop

@@ -33,6 +33,8 @@ type ChunkReader struct {
 	order   keyCodec // the columns by which rows are ordered
 	unique  bool     // the ORDER BY columns identify a row uniquely
 	keys    *KeySet  // nil unless the reader is from NewLookup
+
+	usesDefaults bool // see WithDefinition
 }
 
 // NewIncrement prepares an incremental snapshot of the rows of t that match filter. Rows are
@@ -145,13 +147,9 @@ func (i *ChunkReader) Count(ctx context.Context, s Session, to Key, limit int) (
 // Chunk reads the next rows of the key range (after, to]. The rows and bytes arguments limit
 // the chunk's size, but the first row is included however large it is.
 func (i *ChunkReader) Chunk(ctx context.Context, s Session, after, to Key, rows, bytes int) (*Chunk, error) {
-	query, err := i.selectRange(after, to, rows)
-	if err != nil {
-		return nil, err
-	}
 	c := &Chunk{increment: i}
 	values, spare := make([]event.Value, len(i.table.Columns)), []byte(nil)
-	err = s.Stream(ctx, query, func(packet []byte) error {
+	err := i.streamChunk(ctx, s, after, to, rows, func(packet []byte) error {
 		c.usage.Rows++
 		c.usage.Bytes += len(packet)
 		// Returning an error would close the connection, so read and discard the remaining

@@ -18,6 +18,7 @@ import (
 // keyPart formats the values of one key column as SQL literals and compares them.
 type keyPart struct {
 	column int
+	typ    schema.Type
 	// name is the quoted column name. It includes the table name, because a SELECT alias may
 	// shadow the bare name.
 	name string
@@ -27,8 +28,9 @@ type keyPart struct {
 	// values is the number of possible values of a small ENUM or SET, and 0 otherwise. The
 	// server uses an index on such a column only for equality, so ranges are written as IN
 	// lists.
-	values     int
-	avoidsLess bool // see keyCodec.forMySQL56
+	values      int
+	avoidsLess  bool // see keyCodec.forMySQL56
+	anySettings bool // see withAnySettings
 	// compare orders two literals. It is nil if only the server can compare them.
 	compare func(a, b string) int
 	// between returns an SQL literal between low and high at which to split a key range. Its
@@ -43,7 +45,7 @@ type keyPart struct {
 // newKeyPart prepares column i of t. It returns false if the type does not support range reads.
 func newKeyPart(t *schema.Table, i int) (keyPart, bool) {
 	def := &t.Columns[i]
-	p := keyPart{column: i, name: schema.QuoteName(t.ID.Name) + "." + schema.QuoteName(def.Name)}
+	p := keyPart{column: i, typ: def.Type, name: schema.QuoteName(t.ID.Name) + "." + schema.QuoteName(def.Name)}
 	switch def.Type {
 	case schema.TypeBool, schema.TypeTinyInt, schema.TypeSmallInt, schema.TypeMediumInt, schema.TypeInt, schema.TypeBigInt, schema.TypeYear:
 		p.initInteger(p.name + "+0")
@@ -117,6 +119,9 @@ func (p *keyPart) initEnumOrSet(def *schema.Column) bool {
 
 // comparisonSQL returns the condition that compares the column with a literal.
 func (p *keyPart) comparisonSQL(operator, literal string) string {
+	if condition := p.portableSQL(operator, literal); condition != "" {
+		return condition
+	}
 	if p.avoidsLess && operator == "<" {
 		return p.name + " <= " + literal + " AND STRCMP(" + p.name + ", " + literal + ") < 0"
 	}

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -191,13 +192,13 @@ func (s *KeySet) Index(row []event.Value) int {
 func (s *KeySet) condition() string {
 	var alternatives, list []string
 	for _, key := range s.keys {
-		if len(key) == 1 && key[0] != nullLiteral {
+		if len(key) == 1 && key[0] != nullLiteral && s.parts[0].portableSQL("=", key[0]) == "" {
 			list = append(list, s.convertLiteral(0, key[0]))
 			continue
 		}
 		terms := make([]string, len(key))
 		for n, literal := range key {
-			terms[n] = s.parts[n].name + " <=> " + s.convertLiteral(n, literal)
+			terms[n] = cmp.Or(s.parts[n].portableSQL("=", literal), s.parts[n].name+" <=> "+s.convertLiteral(n, literal))
 		}
 		alternatives = append(alternatives, strings.Join(terms, " AND "))
 	}

@@ -32,6 +32,10 @@ func (p *keyPart) initTemporal(def *schema.Column) {
 	}
 }
 
+func (p *keyPart) hasDate() bool {
+	return p.typ == schema.TypeDate || p.typ == schema.TypeDatetime || p.typ == schema.TypeTimestamp
+}
+
 // civilOf returns the date and time of a DATETIME or, in UTC, a TIMESTAMP.
 func civilOf(v *event.Value) (event.Civil, bool) {
 	if v.Kind != event.Timestamp || v.Num == 0 {

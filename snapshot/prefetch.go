@@ -11,6 +11,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 
 	"cdcd/event"
+	"cdcd/internal/server/generated"
 	"cdcd/schema"
 )
 
@@ -29,8 +30,9 @@ type multiSession interface {
 
 // tableGroup is a sequence of small tables that one worker prefetches in one round trip.
 //
-// A table keeps its prefetched rows only if they are complete, caused no warning and match its
-// definition. Any other table is read separately in its turn, which also reports its errors.
+// A table keeps its prefetched rows only if they are complete, caused no warning, match its
+// definition and do not need the server's default settings. Any other table is read separately in its turn,
+// which also reports its errors.
 type tableGroup struct {
 	index      int // the number of earlier groups
 	tables     []*table
@@ -132,7 +134,7 @@ func (w *worker) prefetchGroup(ctx context.Context, g *tableGroup) error {
 	reserved := 0
 	for i, rows := range response.tables {
 		t := g.tables[i]
-		if rows.discarded || rows.count >= r.cfg.prefetchLimit(t) {
+		if rows.discarded || rows.count >= r.cfg.prefetchLimit(t) || len(generated.Analyze(t.Table.Table, rows.create).Configured) > 0 {
 			continue
 		}
 		if same, err := r.cfg.Same(t.Table.Table, rows.create); err != nil || !same {

@@ -31,7 +31,7 @@ func (i *ChunkReader) ReadKeyed(ctx context.Context, s Session, maxRows, maxByte
 	query = strings.Replace(query, "SELECT", "SELECT SQL_NO_CACHE", 1)
 	k := &KeyedRows{lookup: i, packets: make([][]byte, len(i.keys.keys))}
 	values, spare, rows, size := make([]event.Value, len(i.table.Columns)), []byte(nil), 0, 0
-	err = s.Stream(ctx, query, func(packet []byte) error {
+	err = i.stream(ctx, s, query, func(packet []byte) error {
 		if rows, size = rows+1, size+len(packet); rows > maxRows || rows > 1 && size > maxBytes {
 			return ErrTooManyRows
 		}

@@ -66,7 +66,7 @@ func (i *ChunkReader) Scan(ctx context.Context, s Session, after Key, limit int,
 		return err
 	}
 	c := batchScanner{reader: i, visit: visit, after: after, row: make([]event.Value, len(i.table.Columns))}
-	if err := s.Stream(ctx, query, c.addRow); err != nil {
+	if err := i.stream(ctx, s, query, c.addRow); err != nil {
 		return redactError(err)
 	}
 	return c.flush()

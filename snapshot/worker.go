@@ -204,7 +204,7 @@ func (w *worker) readPart(ctx context.Context, p *part) error {
 				return ErrChanged
 			}
 			return c.scanRows(ctx, func(row func([]byte) error) error {
-				return w.session.Stream(largebuf.WithPermit(ctx, &w.permit), p.table.selectRange(c.after, p.to, c.limit), row)
+				return p.table.streamRange(largebuf.WithPermit(ctx, &w.permit), w.session, c.after, p.to, c.limit, row)
 			})
 		})
 		if err != nil || c.atEnd() {

@@ -290,7 +290,8 @@ func asConditionError(err error) error {
 // queryRows verifies the table definition and reads the chunk's rows.
 func (r *pooledReader) queryRows(ctx context.Context, s *source.Server, j chunkJob, result *chunkResult) (err error) {
 	view := source.SnapshotSession{Server: s}
-	if err := lockDefinition(ctx, view, j.table, j.sameTable); err != nil {
+	create, err := lockDefinition(ctx, view, j.table, j.sameTable)
+	if err != nil {
 		return err
 	}
 	if j.filtered {
@@ -309,27 +310,27 @@ func (r *pooledReader) queryRows(ctx context.Context, s *source.Server, j chunkJ
 			return err
 		}
 	}
-	result.chunk, err = j.increment.Chunk(ctx, view, j.after, result.max, j.rows, maxChunkBytes)
+	result.chunk, err = j.increment.WithDefinition(create).Chunk(ctx, view, j.after, result.max, j.rows, maxChunkBytes)
 	return err
 }
 
-// lockDefinition returns [snapshot.ErrChanged] unless the server's definition matches t. The metadata
-// lock keeps the definition stable until the transaction ends.
-func lockDefinition(ctx context.Context, view source.SnapshotSession, t *schema.Table, sameTable func(*schema.Table, string) (bool, error)) error {
+// lockDefinition returns the server's definition, or [snapshot.ErrChanged] unless it matches t. The
+// metadata lock keeps the definition stable until the transaction ends.
+func lockDefinition(ctx context.Context, view source.SnapshotSession, t *schema.Table, sameTable func(*schema.Table, string) (bool, error)) (string, error) {
 	name := schema.Backquoted(t.ID)
 	if _, err := view.Query(ctx, "SELECT SQL_NO_CACHE 1 FROM "+name+" LIMIT 0"); err != nil { // a cached result takes no lock
-		return err
+		return "", err
 	}
 	rows, err := view.Query(ctx, schema.ShowCreate+name)
 	if err != nil {
-		return err
+		return "", err
 	}
 	create, err := snapshot.Definition(rows)
 	if err != nil {
-		return err
+		return "", err
 	}
 	if same, err := sameTable(t, create); err != nil || !same {
-		return errors.Join(err, snapshot.ErrChanged)
+		return "", errors.Join(err, snapshot.ErrChanged)
 	}
-	return nil
+	return create, nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
+	"cdcd/internal/server/generated"
 	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 	"cdcd/sink/format"
@@ -107,10 +108,13 @@ func (j *repairJob) readRows(ctx context.Context, s *source.Server, flavor event
 			}
 		}
 		view := source.SnapshotSession{Server: s}
-		if err := lockDefinition(ctx, view, j.table, checkTable); err != nil {
+		create, err := lockDefinition(ctx, view, j.table, checkTable)
+		if err != nil {
 			return nil, err
 		}
-		rows, err := j.lookup.WithFlavor(flavor).ReadKeyed(ctx, view, maxRepairRows, maxChunkBytes)
+		volatile := generated.Analyze(j.table, create).Volatile // two reads of these columns may never be equal
+		j.compared = slices.DeleteFunc(j.compared, func(i int) bool { return slices.Contains(volatile, i) })
+		rows, err := j.lookup.WithFlavor(flavor).WithDefinition(create).ReadKeyed(ctx, view, maxRepairRows, maxChunkBytes)
 		if err != nil {
 			return nil, err
 		}

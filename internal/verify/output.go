@@ -41,6 +41,9 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	if r.topic, err = openTopic(ctx, v.Topics, output); err != nil {
 		return err
 	}
+	if err := r.ignoreUnreadableColumns(ctx); err != nil {
+		return err
+	}
 	edited := r.applyEditTime()
 	var slots string // identifies the locator's results
 	if slices.ContainsFunc(r.checkpoint.marks[r.id()], decide.MayStrandKeys) && len(r.topic.info.End) > 0 {

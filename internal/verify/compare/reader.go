@@ -17,8 +17,9 @@ import (
 type reader struct {
 	selection       *selection
 	decoder         *decode.Decoder
-	markerAt        []int  // the path index of each marker
-	slots           []slot // by position in the latest record, which avoids a map lookup for each field
+	markerAt        []int    // the path index of each marker
+	slots           []slot   // by position in the latest record, which avoids a map lookup for each field
+	ignored         []*field // see Comparer.IgnoreColumns
 	normalized, buf []byte
 	isDropped       func(fieldID) bool // may be nil
 
@@ -88,6 +89,8 @@ func (r *reader) read(ctx context.Context, data []byte, headers []shape.Label) e
 		switch {
 		case f.Name == "" && f.Value.Kind == decode.Null:
 			r.isNull = true
+		case slices.Contains(r.ignored, s.field):
+			r.cells = append(r.cells, cell{*s, decode.Value{Kind: decode.Null}, f.Type})
 		case s.compared:
 			r.cells = append(r.cells, cell{*s, f.Value, f.Type})
 		case f.Name == "__deleted" && string(f.Value.Bytes) == "true": // from a former delete mode

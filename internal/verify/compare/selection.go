@@ -34,6 +34,7 @@ type field struct {
 	path        []string
 	schema      *shape.Schema
 	column      int           // the first column that it reads, or -1
+	inputs      []int         // all columns that it reads
 	source      *shape.Column // nil if a transform converts the value
 	distinct    bool          // different values of the column stay different
 	isJSON      bool          // MySQL formats the text differently in the binlog
@@ -70,7 +71,7 @@ func (t *tracer) selectFields(n *shape.Node) *selection {
 		if !in.onlyRow() || len(in.columns) == 0 {
 			return
 		}
-		f := &field{path: path, schema: leaf.Schema, column: in.columns[0], source: copiedColumn(leaf)}
+		f := &field{path: path, schema: leaf.Schema, column: in.columns[0], inputs: in.columns, source: copiedColumn(leaf)}
 		f.distinct, f.placeholder = t.distinguishes(leaf, f.column), t.evaluateWith(leaf, f.column, event.Value{Kind: event.Absent})
 		if last := len(path) - 1; last >= 0 {
 			path, f.name = path[:last], path[last]

@@ -111,7 +111,7 @@ func (t *Table) readPage(ctx context.Context, reader *snapshot.ChunkReader, afte
 	}
 	err = t.db.retryQuery(ctx, func(conn *source.Server) error {
 		err := t.withMetadataLock(ctx, conn, func(s snapshot.Session) error {
-			return reader.Scan(ctx, s, after, p.limit, func(b *snapshot.ScanBatch) error { return p.deliverBatch(ctx, b) })
+			return reader.WithDefinition(t.create).Scan(ctx, s, after, p.limit, func(b *snapshot.ScanBatch) error { return p.deliverBatch(ctx, b) })
 		})
 		if err != nil && p.last != nil { // a retry would repeat rows
 			return finalError{err}

@@ -36,7 +36,11 @@ type fixture struct {
 
 func newFixture(t *testing.T, version mysqltest.Version, limits throttle.Limits) *fixture {
 	t.Helper()
-	s := mysqltest.Shared(t, version)
+	return newFixtureOn(t, mysqltest.Shared(t, version), limits)
+}
+
+func newFixtureOn(t *testing.T, s *mysqltest.Server, limits throttle.Limits) *fixture {
+	t.Helper()
 	f := &fixture{t: t, server: s, database: s.Database(t)}
 	cfg := source.Config{Host: s.Host, Port: uint16(s.Port), User: s.User, Password: redact.NewSecret(s.Password), KeyInClear: true}
 	conn, err := source.Dial(t.Context(), cfg)

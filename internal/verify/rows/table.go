@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"regexp"
 	"slices"
 
 	"cdcd/event"
 	"cdcd/internal/base/throttle"
+	"cdcd/internal/server/generated"
 	"cdcd/schema"
 	"cdcd/snapshot"
 	"cdcd/source"
@@ -39,8 +41,9 @@ type Table struct {
 	batch       Batch
 	previous    throttle.Usage // the size of the last result
 
-	create   string        // the last result of SHOW CREATE TABLE
-	onServer *schema.Table // parsed from create
+	create   string            // the last result of SHOW CREATE TABLE
+	onServer *schema.Table     // parsed from create
+	virtual  generated.Virtual // of create
 }
 
 // Table prepares reads with the connector's definition of a table. If wholeFloats is set, the
@@ -124,7 +127,7 @@ func (t *Table) withMetadataLock(ctx context.Context, conn *source.Server, read 
 }
 
 // compareDefinition returns [snapshot.ErrChanged] if the server's columns differ from the
-// connector's, or if the key order has changed since the last call.
+// connector's, or if the key order or the dependencies of virtual columns have changed since the last call.
 func (t *Table) compareDefinition(ctx context.Context, s source.SnapshotSession) error {
 	result, err := s.Query(ctx, schema.ShowCreateTable(t.def.ID))
 	if err != nil {
@@ -144,13 +147,14 @@ func (t *Table) compareDefinition(ctx context.Context, s source.SnapshotSession)
 		return err
 	}
 	found.Key = t.def.Key // the scan uses this key, even if the server lists another unique index first
-	if t.onServer != nil && t.reader.Ordered() && !snapshot.SameOrder(t.onServer, found) {
+	virtual := generated.Analyze(t.def, create)
+	if t.onServer != nil && (t.reader.Ordered() && !snapshot.SameOrder(t.onServer, found) || !reflect.DeepEqual(virtual, t.virtual)) {
 		return snapshot.ErrChanged
 	}
 	if err := t.compareKeyLabels(ctx, s); err != nil {
 		return err
 	}
-	t.create, t.onServer = create, found
+	t.create, t.onServer, t.virtual = create, found, virtual
 	return nil
 }
 

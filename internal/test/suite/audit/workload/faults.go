@@ -25,7 +25,6 @@ var faults = []fault{
 	{"lossy-swap", situation.losesRowsInCopy, checks{oracle.Unreported}},
 	{"placeholder-overwrite", situation.omitsAnyColumn, checks{oracle.Unreported}},
 	{"cascaded-key", situation.cascadesToDoubtfulKey, checks{oracle.FalselyClear}},
-	{"virtual-time-zone", situation.computesOutsideUTC, checks{oracle.Unreported, oracle.FalselyClear, oracle.HarmfulRepair}},
 	{"key-change", situation.changesKey, checks{oracle.HarmfulRepair, oracle.Unrepaired, oracle.FailedRemedy}},
 	{"outdated-rewrite", situation.verifiesOutdatedRecords, checks{oracle.NeedlessWrite}},
 	{"renamed-table", situation.addsRowsAfterRename, checks{oracle.Unrepaired}},
@@ -117,10 +116,6 @@ func (s situation) omitsAnyColumn() bool { return s.anyColumn(s.omits) }
 // cascadesToDoubtfulKey reports whether a cascade creates a key in a topic that may lack rows for other reasons.
 func (s situation) cascadesToDoubtfulKey() bool {
 	return s.has(cascades) && s.has(addsKeys) && (s.renamed || s.topic.HasExpired())
-}
-
-func (s situation) computesOutsideUTC() bool {
-	return s.TimeZone != "+00:00" && s.computesFrom("timestamp")
 }
 
 // addsRowsAfterRename reports whether an automatic repair may have to add rows of a table that has had another name.
