@@ -14,13 +14,17 @@ import (
 	jis "golang.org/x/text/encoding/japanese"
 
 	"cdcd/event"
+	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 )
 
 // ErrInvalidKey means that rows cannot be selected by the given columns or values.
 var ErrInvalidKey = errors.New("invalid row key")
 
-const nullLiteral = "NULL"
+const (
+	nullLiteral    = "NULL"
+	invalidLiteral = "INVALID" // stands for every invalid date, and is not SQL
+)
 
 // KeySet identifies rows by the exact values of some columns, regardless of their collation. It
 // is immutable.
@@ -29,12 +33,14 @@ type KeySet struct {
 	columns  []int
 	parts    []keyPart
 	charsets []string // the character set in which each part is compared
+	merges   []bool   // whether all invalid dates of each part are one value
 	keys     []Key
 	index    map[string]int // the first position of each key in keys
 }
 
 // NewKeySet validates keys, which may come from an untrusted source. Each has one value for
-// each given column of t. An error wraps ErrInvalidKey, and contains no value.
+// each given column of t. If one is [repair.InvalidDates], the invalid dates of that column are equal in
+// all keys. An error wraps ErrInvalidKey, and contains no value.
 func NewKeySet(t *schema.Table, columns []int, keys [][]event.Value) (*KeySet, error) {
 	if len(columns) == 0 {
 		return nil, fmt.Errorf("%w: table %s: no key columns", ErrInvalidKey, t.ID)
@@ -55,6 +61,8 @@ func NewKeySet(t *schema.Table, columns []int, keys [][]event.Value) (*KeySet, e
 			p.name = p.selectExpr
 		}
 		s.parts = append(s.parts, p)
+		s.merges = append(s.merges, p.hasDate() && p.typ != schema.TypeTimestamp &&
+			slices.ContainsFunc(keys, func(k []event.Value) bool { return n < len(k) && repair.IsInvalidDates(k[n]) }))
 	}
 	for _, values := range keys {
 		if err := s.addKey(values); err != nil {
@@ -136,7 +144,7 @@ func (s *KeySet) addKey(values []event.Value) error {
 	for n := range values {
 		def := &s.table.Columns[s.columns[n]]
 		var ok bool
-		if key[n], ok = s.formatLiteral(n, &values[n]); !ok || !isValidKeyValue(def, &values[n]) {
+		if key[n], ok = s.formatLiteral(n, &values[n]); !ok || key[n] != invalidLiteral && !isValidKeyValue(def, &values[n]) {
 			return fmt.Errorf("%w: table %s: a value does not fit column %s", ErrInvalidKey, s.table.ID, def.Name)
 		}
 	}
@@ -150,6 +158,9 @@ func (s *KeySet) addKey(values []event.Value) error {
 func (s *KeySet) formatLiteral(part int, v *event.Value) (string, bool) {
 	if v.Kind == event.Null {
 		return nullLiteral, true
+	}
+	if s.merges[part] && (v.Kind == event.Date || v.Kind == event.Datetime) && !event.UnpackCivil(v.Num).IsDate() {
+		return invalidLiteral, true
 	}
 	return s.parts[part].literal(v)
 }
@@ -192,13 +203,13 @@ func (s *KeySet) Index(row []event.Value) int {
 func (s *KeySet) condition() string {
 	var alternatives, list []string
 	for _, key := range s.keys {
-		if len(key) == 1 && key[0] != nullLiteral && s.parts[0].portableSQL("=", key[0]) == "" {
+		if len(key) == 1 && key[0] != nullLiteral && s.dateCondition(0, key[0]) == "" {
 			list = append(list, s.convertLiteral(0, key[0]))
 			continue
 		}
 		terms := make([]string, len(key))
 		for n, literal := range key {
-			terms[n] = cmp.Or(s.parts[n].portableSQL("=", literal), s.parts[n].name+" <=> "+s.convertLiteral(n, literal))
+			terms[n] = cmp.Or(s.dateCondition(n, literal), s.parts[n].name+" <=> "+s.convertLiteral(n, literal))
 		}
 		alternatives = append(alternatives, strings.Join(terms, " AND "))
 	}
@@ -209,6 +220,15 @@ func (s *KeySet) condition() string {
 		return "FALSE"
 	}
 	return strings.Join(alternatives, " OR ")
+}
+
+// dateCondition returns the condition for a date that has no usable literal, and otherwise "".
+func (s *KeySet) dateCondition(part int, literal string) string {
+	if literal != invalidLiteral {
+		return s.parts[part].portableSQL("=", literal)
+	}
+	// Depending on sql_mode, each function may return NULL for an invalid date.
+	return fmt.Sprintf("%[1]s+0 >= 0 AND (YEAR(%[1]s) > 0 AND DAYOFMONTH(%[1]s) BETWEEN 1 AND DAYOFMONTH(LAST_DAY(%[1]s))) IS NOT TRUE", s.parts[part].name)
 }
 
 // convertLiteral converts a string to its column's character set. The server's implicit

@@ -41,7 +41,7 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	if r.topic, err = openTopic(ctx, v.Topics, output); err != nil {
 		return err
 	}
-	if err := r.ignoreUnreadableColumns(ctx); err != nil {
+	if err := r.prepareReads(ctx); err != nil {
 		return err
 	}
 	edited := r.applyEditTime()

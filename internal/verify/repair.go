@@ -146,7 +146,8 @@ func (q *repairQueue) addKey(ctx context.Context, request repair.Request, key re
 		}
 	}
 	i := slices.IndexFunc(q.pending, func(r repair.Request) bool {
-		return slices.Equal(r.Columns, request.Columns) && r.DeleteOnly == request.DeleteOnly && r.LimitedDeletes == request.LimitedDeletes && r.LimitedWrites == request.LimitedWrites
+		sameLimit := r.LimitedDeletes == request.LimitedDeletes && r.LimitedWrites == request.LimitedWrites
+		return slices.Equal(r.Columns, request.Columns) && r.DeleteOnly == request.DeleteOnly && sameLimit && r.Keys[0].CanShareRequest(key)
 	})
 	if i < 0 {
 		i, q.pending = len(q.pending), append(q.pending, request)

@@ -45,7 +45,7 @@ func openTable(db *rows.DB, output *compare.Output, wholeFloats bool) (*database
 	}
 	t := &databaseTable{
 		Table: table, output: output, lookupColumns: output.Table.Key, pace: func(context.Context) error { return nil },
-		unmappable: "a record key cannot be mapped to column values",
+		unmappable: "a record key cannot be mapped to column values, as with a rounded time",
 	}
 	var keyColumns []int
 	for _, field := range output.Key {

@@ -84,6 +84,9 @@ func (r *Request) Validate() error {
 		if len(k.Tuples) == 0 {
 			return fmt.Errorf("keys[%d] has no tuples; list the values of its key columns", i)
 		}
+		if len(k.Tuples[0]) == len(r.Keys[0].Tuples[0]) && !k.CanShareRequest(r.Keys[0]) {
+			return fmt.Errorf("keys[%d] has invalid dates in other columns than keys[0]; send it in another request", i)
+		}
 		if k.Record != nil && (k.Record.Key == nil || k.Record.Partition < 0) {
 			return fmt.Errorf("keys[%d]: the record has no key or a negative partition", i)
 		}

@@ -21,6 +21,9 @@ type guesses struct {
 	// probes detect a lossy conversion: if one of them also produces the published value, the
 	// candidates are incomplete.
 	probes []event.Value
+	// invalidDates has one invalid date of each kind. If all of them produce the published value, it stands for
+	// every invalid date. Otherwise they are probes.
+	invalidDates []event.Value
 }
 
 func guessValues(c *schema.Column, s *shape.Schema, v *shape.Value) *guesses {

@@ -84,11 +84,14 @@ func (g *guesses) addDates(c *schema.Column, v *shape.Value) {
 			g.addNumbers(kind, uint64(t.Micros()))
 		}
 	}
-	if kind == event.Timestamp {
-		g.addNumbers(kind, 0)
-	} else { // most conversions publish all invalid dates as one value
-		g.probes = append(g.probes, event.Value{Kind: kind, Num: event.Civil{Year: 2000}.Pack()})
+	if g.addNumbers(kind, 0); kind == event.Timestamp {
+		return
 	}
+	for _, t := range []event.Civil{{Year: 2000}, {Year: 2000, Month: 2}, {Year: 2000, Month: 2, Day: 31}, {Month: 1, Day: 1}} {
+		g.invalidDates = append(g.invalidDates, event.Value{Kind: kind, Num: t.Pack()})
+	}
+	// A date that overflows in nanoseconds is published like an invalid one.
+	g.probes = append(g.probes, event.Value{Kind: kind, Num: event.Civil{Year: 9999, Month: 1, Day: 1}.Pack()})
 }
 
 func (g *guesses) addTimes(c *schema.Column, v *shape.Value) {

@@ -8,6 +8,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/verify/decode"
+	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 	"cdcd/sink/shape"
 	"cdcd/snapshot"
@@ -28,6 +29,9 @@ type KeyField struct {
 // KeyMapper converts record keys to column values. It guesses values, and keeps those that the
 // connector's own conversions turn into the key. It is not safe for concurrent use.
 type KeyMapper struct {
+	// MapsInvalidDates reports whether a key may contain [repair.InvalidDates] for a column, which no index can find.
+	MapsInvalidDates func(column int) bool
+
 	def    *schema.Table
 	fields []KeyField
 	row    []event.Value
@@ -49,7 +53,7 @@ func NewKeyMapper(def *schema.Table, fields []KeyField) (*KeyMapper, error) {
 	if _, err := snapshot.NewKeySet(def, columns, nil); err != nil {
 		return nil, err
 	}
-	return &KeyMapper{def: def, fields: fields, row: make([]event.Value, len(def.Columns))}, nil
+	return &KeyMapper{MapsInvalidDates: func(int) bool { return true }, def: def, fields: fields, row: make([]event.Value, len(def.Columns))}, nil
 }
 
 // Map returns all column values that produce a key, given as one value for each field. It returns
@@ -92,7 +96,13 @@ func (m *KeyMapper) mapField(f *KeyField, decoded decode.Value) (found []event.V
 			found = append(found, v)
 		}
 	}
-	if slices.ContainsFunc(g.probes, isNew) {
+	mergesInvalid := len(g.invalidDates) > 0 && !slices.ContainsFunc(g.invalidDates, func(v event.Value) bool { return !m.produces(f, v, &published) })
+	switch {
+	case slices.ContainsFunc(g.probes, isNew):
+		return nil
+	case mergesInvalid && len(found) > 0 && m.MapsInvalidDates(f.Column): // a repair's delete needs a real first value
+		return append(found, repair.InvalidDates())
+	case mergesInvalid || slices.ContainsFunc(g.invalidDates, isNew):
 		return nil
 	}
 	// No row has this key any longer. NULL selects no row either, so a repair deletes the key.

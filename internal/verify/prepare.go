@@ -4,7 +4,25 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 )
+
+// maxScannedRows limits the size of a table that a repair reads twice, without an index, within its timeout.
+const maxScannedRows = 1_000_000
+
+// prepareReads adapts the reads to the table on the server, and to the connector's release.
+func (r *outputRun) prepareReads(ctx context.Context) error {
+	if m := r.table.mapper; m != nil {
+		isSmall := sync.OnceValue(func() bool {
+			n, err := r.table.Estimate(ctx)
+			return err == nil && n <= maxScannedRows
+		})
+		m.MapsInvalidDates = func(column int) bool {
+			return r.status.Protocol > 0 && (column != r.output.Key[0].Column || isSmall())
+		}
+	}
+	return r.ignoreUnreadableColumns(ctx)
+}
 
 // ignoreUnreadableColumns omits the virtual columns that cannot be reread from the comparison.
 func (r *outputRun) ignoreUnreadableColumns(ctx context.Context) error {
