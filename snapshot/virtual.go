@@ -128,24 +128,59 @@ func (i *ChunkReader) streamByKey(ctx context.Context, s Session, selectKeys str
 
 // streamRange reads the first rows of the key range (after, to]. A limit of 0 selects all rows.
 func (t *table) streamRange(ctx context.Context, s Session, after, to Key, limit int, row func([]byte) error) error {
-	switch i := (&ChunkReader{table: t.Table.Table, decoder: t.decoder, order: t.keys, unique: true}).WithDefinition(t.create); {
-	case i.usesDefaults && t.Query == "":
+	i := (&ChunkReader{table: t.Table.Table, decoder: t.decoder, order: t.keys, unique: true}).WithDefinition(t.create)
+	if i.usesDefaults && t.Query == "" {
 		return i.streamChunk(ctx, s, after, to, cmp.Or(limit, math.MaxInt), row)
-	case i.usesDefaults && i.canReadByKey() && t.selectsOwnRows():
-		return i.streamByKey(ctx, s, t.keys.selectFrom(t.fromClause(), after, to), limit, row)
+	}
+	if i.usesDefaults && i.canReadByKey() {
+		if omitted, ok := parsePlainSelect(t.Query, i.table); ok {
+			i.decoder.omitColumns(omitted)
+			return i.streamByKey(ctx, s, t.keys.selectFrom(t.fromClause(), after, to), limit, row)
+		}
 	}
 	return s.Stream(ctx, t.selectRange(after, to, limit), row)
 }
 
-var (
-	selectAll = regexp.MustCompile(`(?is)^\s*SELECT\s+\*\s+FROM\s+(.+?)(\s+(WHERE|ORDER)\b.*)?$`)
-	union     = regexp.MustCompile(`(?i)\bUNION\b`)
+const (
+	namePattern = "(?:`[^`]+`|\\w+)"
+	itemPattern = `(?:\*|(?:NULL\s+AS\s+)?` + namePattern + `)`
 )
 
-// selectsOwnRows reports whether a user-defined SELECT only filters its table. Any other may mask a column.
-func (t *Table) selectsOwnRows() bool {
-	m := selectAll.FindStringSubmatch(t.Query)
-	return m != nil && strings.ReplaceAll(m[1], "`", "") == t.Table.ID.String() && !union.MatchString(t.Query)
+var (
+	plainSelect  = regexp.MustCompile(`(?is)^\s*SELECT\s+(` + itemPattern + `(?:\s*,\s*` + itemPattern + `)*)\s+FROM\s+(?:\((.*)\) AS ` + namePattern + `|(.+?)(?:\s+(?:WHERE|ORDER)\b.*)?)$`)
+	nullItem     = regexp.MustCompile(`(?i)\bNULL\s+AS\s+(` + namePattern + `)`)
+	combinesRows = regexp.MustCompile(`(?i)\b(UNION|JOIN)\b|\)\s*(AS\s+)?` + namePattern + `\s*,`)
+)
+
+// parsePlainSelect reports whether a user-defined SELECT only filters the rows of t, and replaces some columns
+// with NULL. Any other statement may compute or mask values, so its own result must be published.
+func parsePlainSelect(query string, t *schema.Table) (omitted []int, ok bool) {
+	m := plainSelect.FindStringSubmatch(query)
+	if m == nil || combinesRows.MatchString(query) {
+		return nil, false
+	}
+	if ok = strings.ReplaceAll(m[3], "`", "") == t.ID.String(); m[2] != "" {
+		omitted, ok = parsePlainSelect(m[2], t)
+	}
+	for _, item := range nullItem.FindAllStringSubmatch(m[1], -1) {
+		omitted = append(omitted, t.Column(strings.Trim(item[1], "`")))
+	}
+	return omitted, ok
+}
+
+// omitColumns selects NULL for the given columns. d must not be shared.
+func (d *decoder) omitColumns(columns []int) {
+	for n := range d.columns {
+		if slices.Contains(columns, n) {
+			d.columns[n].expression = nullLiteral
+		}
+	}
+	d.unrounded = slices.Clone(d.unrounded)
+	for n := range d.unrounded {
+		if slices.Contains(columns, d.unrounded[n].index) {
+			d.unrounded[n].expression = nullLiteral
+		}
+	}
 }
 
 // withAnySettings returns key parts whose conditions have the same meaning with any time_zone and sql_mode.
