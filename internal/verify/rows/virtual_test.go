@@ -22,12 +22,10 @@ func (f *fixture) setDefaults() {
 }
 
 // formatRows appends each row's first column, its TIMESTAMP in microseconds, and its virtual column.
-func formatRows(t *testing.T, lines *[]string, r event.RowReader) {
-	t.Helper()
+func formatRows(lines *[]string, r event.RowReader) error {
 	for row := make([]event.Value, 4); ; {
-		more, err := r.Next(nil, row)
-		if check(t, err); !more {
-			return
+		if more, err := r.Next(nil, row); !more {
+			return err
 		}
 		*lines = append(*lines, fmt.Sprintf("%d %d %s", row[0].Num, row[2].Num, row[3].Bytes))
 	}
@@ -75,7 +73,7 @@ func checkVirtualReads(t *testing.T, f *fixture, table *Table) {
 		}
 		got = nil
 	}
-	visit := func(b *Batch) error { formatRows(t, &got, b.Snapshot().Reader); return nil }
+	visit := func(b *Batch) error { return formatRows(&got, b.Snapshot().Reader) }
 	var keys []Key
 	f.readAll(table, func(b *Batch) error { check(t, collectKeys(&keys, 1)(b)); return visit(b) })
 	compare("scan", want)
@@ -95,7 +93,7 @@ func checkVirtualReads(t *testing.T, f *fixture, table *Table) {
 			if check(t, err); chunk.Read() == 0 {
 				break
 			}
-			formatRows(t, &got, chunk.Rows(event.Meta{})[0].Reader)
+			check(t, formatRows(&got, chunk.Rows(event.Meta{})[0].Reader))
 			after = chunk.Last()
 		}
 		compare("chunks "+filter, want[skipped:])
