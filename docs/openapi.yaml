@@ -449,6 +449,8 @@ components:
         streaming: {type: boolean}
         suspended: {type: array, items: {type: object}, description: The snapshots that wait for a missing table}
         server: {type: string, description: "host:port"}
+        server_id: {type: string, description: "The server_uuid of that server, or its server_id on MariaDB (since 0.5)"}
+        instance: {type: string, description: "On MariaDB, the server's own hostname:port (since 0.5)"}
         snapshots: {type: array, items: {type: object, properties: {table: {$ref: "#/components/schemas/Table"}, contract: {type: string}}}}
     Repair:
       type: object
