@@ -142,6 +142,11 @@ func (s *session) loadBackfillTables(ctx context.Context) error {
 	if s.backfill != nil {
 		s.backfill.LoadAfter = after
 	}
+	for id := range missing {
+		if absent[id] && s.marks.IsUnknown(id) {
+			s.marks.SetTable(id, nil)
+		}
+	}
 	s.queueIn(&s.at.state).Cancel(jobs.NoSuchTable, func(j jobs.Job) bool { return j.IsPendingBackfill() && missing[j.Table] && absent[j.Table] })
 	return s.storeBackfillTables(ctx, slices.DeleteFunc(loaded.Tables(), func(t *schema.Table) bool { return !missing[t.ID] }))
 }

@@ -53,7 +53,7 @@ func (m Mark) Remedy() Remedy {
 		return ByRestart
 	case m.Unverifiable == "" && m.Obstacle == Obstacle{}:
 		return ByRepair
-	case m.Obstacle.Remedy == ByDeletes, m.Obstacle.Remedy != "" && m.Unverifiable == "":
+	case m.Obstacle.Remedy != "" && (m.Unverifiable == "" || m.Unverifiable == m.Obstacle.Reason):
 		return m.Obstacle.Remedy
 	case m.SnapshotRepairs() && m.Dropped.IsZero() && !slices.Contains([]string{Outbox, NoStream, Overridden}, m.Unverifiable):
 		return BySnapshot
@@ -98,7 +98,7 @@ func (m Mark) Steps(connector string) []Step {
 	case ByRebuild:
 		return []Step{
 			{"Pause the connector, and let the consumers finish the topic", control("pause")},
-			{Text: "Delete topic " + m.Topic + " and the consumers' state"},
+			{Text: "Delete topic " + cmp.Or(m.Topic, "of "+m.Output.String()) + " and the consumers' state"},
 			{"Resume the connector", control("resume")},
 		}
 	default:

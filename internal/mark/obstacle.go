@@ -34,8 +34,8 @@ func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle
 	switch {
 	case m.Unverifiable != "" && traits.CanDelete && m.Reason == Removed:
 		return Obstacle{m.Unverifiable, ByDeletes}
-	case m.Unverifiable != "":
-		return Obstacle{}
+	case m.Unverifiable != "": // DDL may be about to make the output verifiable
+		return m.Obstacle
 	}
 	use := r.findUse(r.cfg.Scope.Topic(t, m.Output))
 	switch shared := len(use.outputs) > 1; {

@@ -140,9 +140,9 @@ func (r *Recorder) mark(marked []Output, m Mark, recurs bool) []Output {
 	if old.Cause == HidingEdit {
 		m.Cause = HidingEdit
 	}
-	m.Obstacle = cmp.Or(m.Obstacle, old.Obstacle)
+	m.Unverifiable, m.Obstacle = cmp.Or(m.Unverifiable, old.Unverifiable), cmp.Or(m.Obstacle, old.Obstacle)
 	if recurs && known && r.repeated[m.Key] && old.Snapshot == "" && (old.KeyChanged || !m.KeyChanged) {
-		m.Unverifiable, m.Topic, m.Dropped = old.Unverifiable, old.Topic, old.Dropped
+		m.Topic, m.Dropped = old.Topic, old.Dropped
 		r.put(m, false)
 		return marked
 	}
@@ -190,23 +190,24 @@ func (r *Recorder) isInScope(key Key) bool {
 
 // describe sets the fields of m that depend on its table's current definition.
 func (r *Recorder) describe(m Mark) Mark {
-	switch t, known := r.tables[m.Output.Table]; {
-	case !known: // the schema history may lack an added table
+	if m.Obstacle.Reason == m.Unverifiable { // it may no longer apply
 		m.Obstacle = Obstacle{}
+	}
+	switch t, known := r.tables[m.Output.Table]; {
+	case !known && r.tables == nil, m.Output.IsAll(), !known && !m.Dropped.IsZero():
+	case !known: // the schema history may lack an added table
+		m.Unverifiable, m.Topic = UnknownDefinition, ""
 	case t == nil:
-		m.Unverifiable, m.Obstacle, m.Topic, m.Dropped = "the table does not exist", Obstacle{}, "", cmp.Or(m.Dropped, time.Now().UTC())
+		m.Unverifiable, m.Topic, m.Dropped = "the table does not exist", "", cmp.Or(m.Dropped, time.Now().UTC())
 	default:
 		traits := r.cfg.Scope.Traits(t, m.Output)
-		if m.Unverifiable != "" { // its obstacle may have followed from that
-			m.Obstacle = Obstacle{}
-		}
 		m.Unverifiable, m.Topic, m.Dropped = Clip(traits.Unverifiable), "", time.Time{}
 		if m.Unverifiable == "" {
 			m.Topic = Clip(r.cfg.Scope.Topic(t, m.Output))
 		}
 		m.Obstacle = r.findObstacle(m, t, traits)
 	}
-	if r.cfg.StoresObstacles == nil || !r.cfg.StoresObstacles() {
+	if m.Output.IsAll() || r.cfg.StoresObstacles == nil || !r.cfg.StoresObstacles() {
 		m.Obstacle = Obstacle{}
 	}
 	return m

@@ -15,8 +15,10 @@ import (
 // conclude ends every run that has passed its audit: the repairs must remove the damage, and the connector
 // must then publish new changes exactly.
 func conclude(w *world) {
-	if deleteBlockedTopics(w) && !settle(w) {
-		return
+	for _, prepare := range []func(*world) (acted bool){deleteBlockedTopics, removeCauseOfLetters} {
+		if prepare(w) && !settle(w) {
+			return
+		}
 	}
 	settled := time.Now()
 	auditRepairs(w)
@@ -66,6 +68,14 @@ func listRemedied(w *world, remedy mark.Remedy) (tables []string) {
 		}
 	}
 	return slices.Compact(tables)
+}
+
+// removeCauseOfLetters follows the advice of a dead letter's mark.
+func removeCauseOfLetters(w *world) (acted bool) {
+	if acted = w.cluster.settings["drops"] == "letters" && w.trace.occurred("action", "poison"); acted {
+		w.operator.edit("drops=truncates")
+	}
+	return acted
 }
 
 // deleteBlockedTopics follows the runbook for a hanging transaction that a connector without transactions cannot end.

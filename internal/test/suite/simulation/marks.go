@@ -41,7 +41,7 @@ func markRules() map[mark.Reason]markRule {
 		mark.Source:   {anyDefect, []string{"restore", "failover", "lag"}},
 		mark.Target:   {anyDefect, []string{"lose-topic", "switch-kafka", "lose-marker", lateWrite}},
 		mark.Cascade:  {missing | stale | extra, []string{"cascade", "hidden-alter", "reloaded"}}, // a swap of unknown definitions may drop a foreign key
-		mark.Verify:   {0, []string{"poison", "lose-topic", "switch-kafka", "undo", "truncate", "stall", "renamed-column", "hiding-edited"}},
+		mark.Verify:   {0, []string{"poison", "lose-topic", "switch-kafka", "undo", "truncate", "alter-key", "stall", "renamed-column", "hiding-edited"}},
 	}
 }
 

@@ -35,6 +35,7 @@ func repairTopics(w *world) {
 		i := slices.IndexFunc(report.Results, func(r *verify.Result) bool { return r.Table == table && matches(r.Topic, topic) })
 		switch {
 		case !w.app.exists(table):
+		case i < 0 && f.refusal == "unknown definition" && markedDefects(w, topic) == 0:
 		case i < 0:
 			w.trace.violate("omitted from a repair", "topic %s", topic)
 		case f.refusal == "rebuild", f.refusal == "unknown definition" && markedDefects(w, topic) != 0:
@@ -58,8 +59,11 @@ func deleteExtra(w *world, marked map[string]defect) {
 		w.trace.count("remedy", string(mark.ByDeletes))
 		report := runVerify(w.operator, verify.Options{Marked: true, DeleteExtra: true, Tables: []string{table}})
 		for _, r := range report.Results {
-			if marked[r.Topic] &^= lacksDeletes; listDifferences(w, r.Topic, table)&extra != 0 {
-				w.trace.violate("wrong after a repair", "topic %s has extra keys; the outcome is %s", r.Topic, describeResult(r))
+			marked[r.Topic] &^= lacksDeletes
+			for id, c := range rowChecks(w, r.Topic, table) {
+				if lastOf(c.records).after.exists() && !lastOf(c.history).row.exists() {
+					w.trace.violate("wrong after a repair", "topic %s keeps key %d: %s; the outcome is %s", r.Topic, id-firstID, c, describeResult(r))
+				}
 			}
 		}
 	}

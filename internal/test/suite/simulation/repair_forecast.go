@@ -35,7 +35,7 @@ func forecastRepair(w *world, topic, table string) forecast {
 		f.refusal = "no key"
 	case (s["drops"] == "updates" || s["drops"] == "filtered" && s.isFiltered(topic)) && topic != contractTopic:
 		f.refusal = "skipped updates"
-	case w.ledger.mayBeUnknown(table) && isUnknown(w, table):
+	case (w.ledger.mayBeUnknown(table) || w.trace.occurred("option", "captured-ddl=on")) && isUnknown(w, table):
 		f.refusal = "unknown definition"
 	case hasKeylessRecords(w, topic) && markedDefects(w, topic) != 0:
 		f.refusal = "rebuild"
@@ -48,7 +48,7 @@ func forecastRepair(w *world, topic, table string) forecast {
 // isUnknown reports whether the connector lacks the definition of a table.
 func isUnknown(w *world, table string) bool {
 	current, _, _ := verifiedConnector{w.cluster}.Tables(w.ctx)
-	return slices.ContainsFunc(current, func(t *schema.Table) bool { return t.Unread != "" && t.ID.String() == table })
+	return !slices.ContainsFunc(current, func(t *schema.Table) bool { return t.Unread == "" && t.ID.String() == table })
 }
 
 func hasKeylessRecords(w *world, topic string) bool {
