@@ -140,6 +140,9 @@ func (s *session) streamConfig(info source.ServerInfo, verified *atomic.Bool, co
 		conn.Switch()
 		s.status.update(func(st *Status) { st.FromArchive = chain != nil })
 		s.added.Switch(s.log, s.cfg.Filter, s.at.tracker, chain, at)
+		if s.cascades != nil {
+			s.cascades.SwitchChain(s.added.Filter())
+		}
 	}
 	return cfg
 }

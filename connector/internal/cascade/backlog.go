@@ -28,6 +28,7 @@ const (
 type backlog struct {
 	changes  map[schema.ID]changes
 	archived bool // it includes rows that the archive omits
+	mixed    bool // those rows may come from a chain with another filter than the open one
 	lost     bool // an earlier session ended with a backlog that was too large to store
 }
 
@@ -112,7 +113,7 @@ func parseBacklog(note string) backlog {
 	for _, t := range s.Tables {
 		b.changes[t.ID] = t.changes
 	}
-	b.archived = s.Archived
+	b.archived, b.mixed = s.Archived, s.Archived
 	return b
 }
 

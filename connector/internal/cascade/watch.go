@@ -47,6 +47,7 @@ type Watch struct {
 	unreadable  map[schema.ID]bool          // the tables whose keys the server refuses to show
 	definitions map[schema.ID]*schema.Table // the uncaptured ancestors' definitions
 	earlier     map[string]string           // the previous session's notes of the unread tables
+	chain       func(schema.ID) bool        // see SwitchChain
 	reads
 	backlog
 	replay
@@ -172,10 +173,23 @@ func (w *Watch) Unarchived() *binlog.Cascade {
 	return w.unarchived
 }
 
+// SwitchChain sets the filter of the archived chain that the stream reads next. nil means the connector's.
+func (w *Watch) SwitchChain(filter func(schema.ID) bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.mixed = w.mixed || w.archived && (filter != nil || w.chain != nil)
+	w.chain, w.unarchived = filter, nil
+}
+
+// isArchived reports whether the archive has the rows of a table.
+func (w *Watch) isArchived(id schema.ID) bool {
+	return w.cfg.Connector.Filter.Table(id) && (w.chain == nil || w.chain(id)) && !w.mixed
+}
+
 func (w *Watch) findUnarchived() binlog.Cascade {
 	var hidden []schema.ID
 	for parent := range w.graph {
-		if !w.cfg.Logged && !w.cfg.Connector.Filter.Table(parent) {
+		if !w.cfg.Logged && !w.isArchived(parent) {
 			hidden = append(hidden, w.findDamagedBelow(parent)...)
 		}
 	}

@@ -54,6 +54,9 @@ func (a *AddedTables) Switch(log *zap.Logger, filter *config.Filter, tracker *sc
 	}
 }
 
+// Filter returns the open chain's filter, or nil if it is the connector's.
+func (a *AddedTables) Filter() func(schema.ID) bool { return a.captured }
+
 // CheckChanges handles the tables that a statement in the open chain has created or renamed.
 func (a *AddedTables) CheckChanges(log *zap.Logger, filter *config.Filter, changes []schema.Change) {
 	var ids []schema.ID
