@@ -29,6 +29,14 @@ func keyNote(o mark.Output) string { return keyNotePrefix + o.String() }
 // damagedKeyNote names a flag: the output's topic was damaged, and has received no record since.
 func damagedKeyNote(o mark.Output) string { return "key-damaged/" + o.String() }
 
+// forgetKeys deletes the key format of a topic that has been empty since its damage, as after a rebuild.
+func forgetKeys(marks *mark.Recorder, o mark.Output) {
+	if marks.Note(damagedKeyNote(o)) != "" {
+		marks.SetNote(keyNote(o), "")
+		marks.SetNote(damagedKeyNote(o), "")
+	}
+}
+
 // keyFormat holds checksums of a topic's name and of sample keys. The zero value means unknown.
 type keyFormat struct{ topic, keys string }
 

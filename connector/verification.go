@@ -130,6 +130,9 @@ func (c *Connector) recordResults(ctx context.Context, r repair.BarrierRequest) 
 	}
 	for _, v := range r.Verified {
 		c.verifications.Record(v)
+		if v.Verdict.IsEqual() && v.Rows+v.Retained == 0 && !v.StatusOnly {
+			forgetKeys(c.marks, v.Output)
+		}
 	}
 	return c.marks.Flush(ctx)
 }

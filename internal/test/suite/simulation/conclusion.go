@@ -21,6 +21,9 @@ func conclude(w *world) {
 		}
 	}
 	settled := time.Now()
+	if mayRepair(w) && listVerifications(w).Running != nil { // it may have compared a key before its last change
+		settled = settled.Add(maxScanTime)
+	}
 	auditRepairs(w)
 	if w.cluster.settings.level() < offsets.Newest {
 		w.operator.finalize()
@@ -43,6 +46,7 @@ func followSteps(w *world) bool {
 			repairMarked(w)
 			runVerify(w.operator, verify.Options{})
 		}
+		check(w.cluster.owner().manager.Marks(connectorName).Flush(w.ctx))
 		tables := listRemedied(w, remedy)
 		for _, table := range tables {
 			if w.trace.count("remedy", string(remedy)); remedy == mark.ByRestart {

@@ -37,6 +37,8 @@ func forecastRepair(w *world, topic, table string) forecast {
 		f.refusal = "skipped updates"
 	case (w.ledger.mayBeUnknown(table) || w.trace.occurred("option", "captured-ddl=on")) && isUnknown(w, table):
 		f.refusal = "unknown definition"
+	case hasKeylessRecords(w, topic) && markedDefects(w, topic) != 0 && f.keepsKeys:
+		f.refusal = "irreplaceable"
 	case hasKeylessRecords(w, topic) && markedDefects(w, topic) != 0:
 		f.refusal = "rebuild"
 	case s.isOn("override") && table == "shop.items":
