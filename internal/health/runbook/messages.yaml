@@ -1331,6 +1331,10 @@
       remedy: >-
         Run `cdcd marks list CONNECTOR`, and then the command of each [mark](guides/marks.md), usually `cdcd verify CONNECTOR --marked --repair`. If a difference is intended, dismiss its mark.
     - match:
+        - "cannot read the definition of a marked table"
+      remedy: >-
+        The topic cannot be repaired without it. Fix the cause that the error reports, such as a missing `SELECT` privilege, and restart the connector. Otherwise [set the definition](guides/schema.md#set-a-definition), or [dismiss the mark](guides/marks.md#dismiss-a-mark).
+    - match:
         - "is repairing them"
       remedy: >-
         No action is needed. [Automatic repair](guides/auto-repair.md) clears each mark after a run that sees no new cause. If a mark stays, `cdcd marks list CONNECTOR` shows the reason.
@@ -1990,6 +1994,31 @@
         - "a repair requires an InnoDB table"
       remedy: >-
         Convert the table, or take a snapshot.
+    - match:
+        - "from which the connector streams; if the address is a load balancer"
+      remedy: >-
+        The address leads to several servers, and cdcd reads rows only from that of its stream. Use an address that reaches one server, or [list the servers](guides/replica.md#server-failover).
+    - match:
+        - "is virtual, and a query cannot reproduce its values"
+      remedy: >-
+        The table cannot be verified with this key. Choose other columns in `message.key.columns`, and [rebuild the topic](guides/marks.md#rebuild-a-topic).
+    - match:
+        - "no repair can replace the records of the old keys"
+        - "the topic has old keys that no repair can delete"
+      remedy: >-
+        [Rebuild the topic](guides/marks.md#rebuild-a-topic), or dismiss the mark.
+    - match:
+        - "the repair would only delete their old keys"
+      remedy: >-
+        Run `cdcd verify CONNECTOR --marked --repair`. It also [publishes the rows that you omitted](guides/verify.md#clear-marks).
+    - match:
+        - "a repair would publish rows or values that snapshot.select.statement.overrides omits"
+      remedy: >-
+        Take a snapshot that repeats the override's condition in `--where`. [`--delete-extra`](guides/verify.md#delete-extra-keys) deletes the keys of removed rows.
+    - match:
+        - "a repair would publish the changes that gtid.source.includes or gtid.source.excludes omits"
+      remedy: >-
+        The tables contain changes of an excluded source, which a snapshot would publish too. If that source no longer writes and its rows may be published, set `gtid.source.filter.dml.events=false`. Otherwise dismiss the mark.
     - match:
         - "encode the rows of table"
       remedy: >-
