@@ -29,7 +29,9 @@ func (v *verifier) confirmRepair(ctx context.Context, report *verify.Report) (bo
 	v.cmd.PrintErrf("\nConnector %s will reread %s. It republishes those that have a row, and deletes those that have none.\n",
 		event.Printable(report.Connector), humanize.Plural(countRepairable(report), "key"))
 	keep := "do not name the table"
-	if v.options.DeleteExtra {
+	if v.options.DeleteExtra && v.options.Marked {
+		keep = "omit --delete-extra"
+	} else if v.options.DeleteExtra {
 		keep = "use --marked instead of --delete-extra"
 	}
 	for _, r := range report.Results {

@@ -129,7 +129,7 @@ func repairRows() []Definition {
 		supported("cdcd.repair.max.deletes", Text, repair.DefaultLimit).since(4).checked(checkRepairLimit).
 			doc("The keys that the daemon's repairs may delete from a topic in 24 hours [without approval](../guides/auto-repair.md#approve-a-repair): a number, or a whole percentage of its live keys, which allows at least 10 unless it is 0%."),
 		supported("cdcd.repair.max.writes", Text, repair.DefaultLimit).since(5).checked(checkRepairLimit).
-			doc("Like `cdcd.repair.max.deletes`, for the rows that they may publish although no [mark](../guides/marks.md) explains their difference."),
+			doc("Like `cdcd.repair.max.deletes`, for the rows that automatic repairs may publish although no [mark](../guides/marks.md) explains their difference."),
 		supported("cdcd.repair.explained.deletes", Choice, "limit").withChoices("limit", "allow").since(5).
 			doc("`allow` exempts the keys that a `TRUNCATE` has removed from `cdcd.repair.max.deletes`, so that their deletes need no approval."),
 		supported("cdcd.verify.interval.ms", Millis, "0").since(4).checked(checkVerifyInterval).

@@ -99,7 +99,7 @@ func (m Mark) Steps(connector string) []Step {
 		return []Step{
 			{"Pause the connector, and let the consumers finish the topic", control("pause")},
 			{Text: "Delete topic " + cmp.Or(m.Topic, "of "+m.Output.String()) + " and the consumers' state"},
-			{"Resume the connector", control("resume")},
+			{"Resume the connector, and wait until it reports the deletion", control("resume")},
 		}
 	default:
 		return nil

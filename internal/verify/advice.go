@@ -58,12 +58,12 @@ func (r *Result) advise(reason string, remedy decide.Remedy) string {
 	case decide.RepairAll:
 		return reason + "; " + r.flags.adviseRun(true) + " to publish them, or dismiss the mark"
 	case decide.DeleteExtra:
-		return reason + "; to delete all keys without a row, run " + r.flags.named + " --repair --delete-extra"
+		return reason + "; to delete all keys without a row, run " + r.flags.named + " --marked --repair --delete-extra"
 	case decide.Rebuild:
 		if r.situation.Topic.Irreplaceable {
 			return reason + "; move the consumers to a new topic, or dismiss the mark"
 		}
-		return reason + "; rebuild the topic as cdcd marks list shows, or dismiss the mark"
+		return reason + "; rebuild the topic (see docs/guides/marks.md), or dismiss the mark"
 	case decide.Inspect:
 		if r.flags.command != "" {
 			return reason + "; to list the keys, run " + r.flags.command
@@ -95,9 +95,14 @@ func (r *Result) explainKept(m mark.Mark) string {
 func (r *Result) findObstacles(marks []mark.Mark) map[mark.Reason]mark.Obstacle {
 	found := map[mark.Reason]mark.Obstacle{}
 	for _, m := range append(slices.Clip(marks), mark.Mark{Key: mark.Key{Reason: mark.Verify}}) {
-		if o := r.situation.Obstacle(r.situation.Keeps(m, r.Decision)); o != (mark.Obstacle{}) {
-			found[m.Reason] = o
+		o := r.situation.Obstacle(r.situation.Keeps(m, r.Decision))
+		if o.Reason == "" || o.Reason == r.listedRefusal {
+			continue
 		}
+		if r.intended && o.Remedy == "" { // a snapshot would publish the omitted changes too
+			o.Remedy = mark.ByDismissal
+		}
+		found[m.Reason] = o
 	}
 	return found
 }

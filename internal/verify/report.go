@@ -104,8 +104,10 @@ type Result struct {
 	through   mark.Serial // the checkpoint that precedes the scan
 	unlocated error       // the reason why the stranded rows could not be counted
 	intended  bool        // the configuration may explain any difference
-	flags     runFlags
-	transient bool // a finding depends on the timing of this run
+	// listedRefusal is the refusal that the list of marks shows for as long as it applies, or "".
+	listedRefusal string
+	flags         runFlags
+	transient     bool // a finding depends on the timing of this run
 }
 
 // LiveKeys returns the number of keys in the topic.

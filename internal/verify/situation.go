@@ -126,13 +126,15 @@ func (r *outputRun) decideRepair(ctx context.Context) (err error) {
 			"if those sources no longer write, set gtid.source.filter.dml.events=false")
 	}
 	for _, m := range r.checkpoint.marks[r.id()] { // the comparison itself cannot detect another connector in the topic
-		t.Refusal = cmp.Or(t.Refusal, m.Unverifiable)
+		result.listedRefusal = cmp.Or(result.listedRefusal, m.Unverifiable)
 	}
 	if r.Unattended != nil {
 		if err := r.addGuards(ctx); err != nil {
 			return err
 		}
+		result.listedRefusal = cmp.Or(result.listedRefusal, s.Guards.OtherConnector)
 	}
+	t.Refusal = cmp.Or(t.Refusal, result.listedRefusal)
 	d := s.Decide()
 	result.Decision, result.Plan, result.Repairable = d, d.Plan, d.Plan.Keys()
 	if d.Action == decide.Refuse {
@@ -156,7 +158,6 @@ func (r *outputRun) hasExcludedSources(ctx context.Context) (bool, error) {
 func (r *outputRun) addGuards(ctx context.Context) error {
 	s, t := &r.result.situation, &r.result.situation.Topic
 	s.Guards, s.Request.All, t.Anonymous = new(r.Unattended.Guards(t.Name)), r.Unattended.All, r.output.Anonymous
-	t.Refusal = cmp.Or(t.Refusal, s.Guards.OtherConnector)
 	switch {
 	case r.scanned.Topic.Writers.showsOther(r.Unattended.ProducerID(), time.Now()):
 		t.OtherWriter = "its producer IDs alternate"

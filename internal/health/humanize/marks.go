@@ -42,6 +42,8 @@ func Fix(m status.Mark) []mark.Step {
 		text = "An ordinary repair does not end it (" + m.Refusal() + "). Delete all keys that have no row:"
 	case remedy == mark.BySnapshot:
 		text = refusal + ". Use a snapshot:"
+	case m.Cause == mark.HidingEdit && m.Obstacle.Remedy == mark.ByDismissal:
+		text = refusal + ", so newly hidden values remain. Replace the topic, and dismiss the mark:"
 	case m.Cause == mark.HidingEdit:
 		text = refusal + ", so newly hidden values remain. Rebuild the topic, and dismiss the mark:"
 	default:

@@ -45,7 +45,7 @@ const (
 // Decide plans the repair, and applies the first rule that objects to it.
 func (s *Situation) Decide() Decision {
 	d := s.plan()
-	if d.Plan.Keys() == 0 && s.Found.Sum(Differences) == 0 {
+	if d.Plan.Keys() == 0 && s.Found.Sum(Differences) == 0 && !s.Topic.Collides {
 		return d
 	}
 	for _, r := range refusals() {
