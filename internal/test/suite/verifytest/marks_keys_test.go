@@ -2,6 +2,7 @@ package verifytest
 
 import (
 	"net/http/httptest"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -38,7 +39,7 @@ func TestMarks_ChangedKeyBytesKeepTheMark(t *testing.T) {
 	if n := registry.countWrites() - writes; n != 0 {
 		t.Errorf("the registry received %d writes", n)
 	}
-	f.command("--marked", "--repair", "--yes").wait().wantCode(4).wantOutput("will not replace the records of 2 rows")
+	f.command("--marked", "--repair", "--yes").wait().wantCode(3).wantOutput("the record keys have changed")
 	for _, name := range f.names {
 		f.AwaitMarks(name, "renamed values")
 	}
@@ -59,8 +60,16 @@ func TestMarks_RebuildAfterKeysMoved(t *testing.T) {
 	marks := []string{"retyped values", "extended values", "grown target"}
 	r.AwaitMarks(r.name, marks...)
 	r.command(r.name, "--marked", "--repair", "--yes").wait().wantCode(1).wantOutput(
-		"retyped remains: later changes", "grown remains: later changes", "extended remains: some keys differ; rebuild",
+		"retyped remains: later changes", "grown remains: later changes", "extended remains: the record keys have changed",
 	)
+	if n := r.countRecords(r.name, "retyped") + r.countRecords(r.name, "extended"); n != 4 {
+		t.Errorf("the topics have %d records, want 4", n)
+	}
+	for _, m := range r.AwaitMarks(r.name, append(marks, "extended verify")...).Marks {
+		if len(m.Steps) != 3 || !strings.Contains(m.Steps[1].Text, m.Topic) {
+			t.Fatalf("the mark lacks the steps of a rebuild: %+v", m)
+		}
+	}
 
 	r.mustRun("cdcd connectors pause " + r.name)
 	r.kafka.DeleteTopics(t, r.topic(r.name, "retyped"), r.topic(r.name, "extended"), r.topic(r.name, "grown"))

@@ -205,7 +205,7 @@ func TestMarks_OmittedRowsAndUnverifiableTopics(t *testing.T) {
 	f.command(name).wait().wantCode(4).wantOutput("cdcd.repair.exclude.list", `cleared mark "values"`, "their records may have been lost")
 	f.AwaitMarks(name, "swapped replaced", "dropped removed", "keyless removed")
 	f.command(name, "--marked", "--repair", "--yes").wait().wantCode(4).wantOutput(
-		"2 rows that the configuration may have omitted", "swapped: equal after repairing 2 keys",
+		"add 2 (2 of which may have expired or been omitted on purpose)", "swapped: equal after repairing 2 keys",
 		"dropped remains: the table does not exist", "keyless remains: the table has no key",
 	)
 	f.verify(name, f.db+".rounded", "--marked").want(0)
@@ -232,7 +232,7 @@ func TestRepair_KeepsKeysOfExcludedTableUnlessNamed(t *testing.T) {
 	f.verify(name).want(0, "archive unknown id=1")
 	f.verify(name, f.db+".archive").want(0, "archive unknown id=1")
 	f.AwaitMarks(name)
-	f.command(name, f.db+".archive", "--repair", "--yes").wait().wantCode(0).wantOutput("this deletes 1 key despite cdcd.repair.exclude.list")
+	f.command(name, f.db+".archive", "--repair", "--yes").wait().wantCode(0).wantOutput("This deletes 1 key that the configuration retains")
 	f.verify(name).want(0)
 }
 
