@@ -23,7 +23,7 @@ const anchor = "anchor"
 // configuration holds the connector's properties, apart from the edits of single families.
 type configuration struct {
 	props map[string]string
-	// isOld means that the binary has neither init --hide nor cdcd.helper.tables, like release 0.4.
+	// isOld means that the binary has neither init --hide nor the newer properties, like release 0.4.
 	isOld bool
 }
 
@@ -80,8 +80,11 @@ func listDebeziumDefaults(r *run) map[string]string {
 	return props
 }
 
+// newProperties are those that release 0.4 lacks.
+var newProperties = []string{"cdcd.helper.tables", "cdcd.repair.max.writes", "cdcd.repair.explained.deletes"}
+
 func (c *configuration) set(assignment string) {
-	if name, value, _ := strings.Cut(assignment, "="); !c.isOld || name != "cdcd.helper.tables" {
+	if name, value, _ := strings.Cut(assignment, "="); !c.isOld || !slices.Contains(newProperties, name) {
 		c.props[name] = value
 	}
 }

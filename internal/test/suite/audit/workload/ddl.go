@@ -19,7 +19,7 @@ func (g *Generator) rehearse(t *oracle.Table, s session, steps []scenario.Step, 
 	}
 	p := &proposal{steps: steps}
 	for _, after := range tables {
-		e := touch(after, marks|addsKeys) // a new table
+		e := touch(after, 0) // a new table
 		if after.Name == t.Name {
 			e = observe(t, after, traits)
 		}
@@ -28,46 +28,35 @@ func (g *Generator) rehearse(t *oracle.Table, s session, steps []scenario.Step, 
 	return g.addChildren(p, t)
 }
 
-// addChildren adds the marks that DDL on a parent can cause if cdcd cannot read the foreign keys in time.
+// addChildren adds the descendants of t, which DDL on it can mark if cdcd cannot read the foreign keys in time.
 func (g *Generator) addChildren(p *proposal, t *oracle.Table) *proposal {
 	for _, child := range g.listDescendants(t) {
-		p.effects = append(p.effects, touch(child, marks))
+		p.effects = append(p.effects, touch(child, 0))
 	}
 	return p
 }
 
-var (
-	renamesTable  = regexp.MustCompile(`(?i)RENAME TABLE`)
-	renamesColumn = regexp.MustCompile(`^(RENAME COLUMN|CHANGE)`)
-	// onlyAddsOrDrops matches the migrations that need no repair if they change no value.
-	onlyAddsOrDrops = regexp.MustCompile("^(DROP `|ADD INDEX|ADD v\\d+ \\S+ NULL$)")
-)
+var renamesColumn = regexp.MustCompile(`^(RENAME COLUMN|CHANGE)`)
 
 // alter runs any form that package sqlgen knows.
 func (g *Generator) alter(t *oracle.Table) *proposal {
 	var steps []scenario.Step
-	s, traits := g.drawSession(), marks
+	s := g.drawSession()
 	for _, statement := range g.Alter(withoutSecret(t)) {
 		s.mode = statement.Settings
 		steps = append(steps, scenario.Session.With(statement.Settings+", time_zone='"+s.zone+"'"), scenario.SQL.With(statement.Text))
-		if renamesTable.MatchString(statement.Text) {
-			traits |= renames
-		}
 	}
 	if steps == nil {
 		return nil
 	}
-	return g.rehearse(t, s, steps, traits)
+	return g.rehearse(t, s, steps, 0)
 }
 
 func (g *Generator) migrate(t *oracle.Table) *proposal { return g.alterInPlace(t, g.drawMigration(t)) }
 
 func (g *Generator) alterInPlace(t *oracle.Table, clause string) *proposal {
-	s, traits := g.drawSession(), marks
-	if onlyAddsOrDrops.MatchString(clause) && (generationOf(t) == 0 || !g.renamed) { // after a swap, a restart can mark the children
-		traits = 0
-	}
-	return g.rehearse(t, s, s.run("ALTER TABLE "+sqlgen.Quote(t.Name)+" "+clause), traits)
+	s := g.drawSession()
+	return g.rehearse(t, s, s.run("ALTER TABLE "+sqlgen.Quote(t.Name)+" "+clause), 0)
 }
 
 // drawCopy returns a clause, and the statements with which gh-ost applies it. The proposal may be nil.
@@ -82,7 +71,7 @@ func (g *Generator) drawCopy(t *oracle.Table, s session) (clause string, _ *prop
 	shared := join(slices.DeleteFunc(listWritable(t), isDropped), quoteColumn)
 	return clause, g.rehearse(t, s, s.run(create, alter,
 		fmt.Sprintf("INSERT IGNORE %s (%s) SELECT %[2]s FROM %s", ghost, shared, t.Name),
-		fmt.Sprintf("RENAME TABLE %s TO %s, %s TO %[1]s", t.Name, old, ghost), "DROP TABLE "+old), marks|swaps)
+		fmt.Sprintf("RENAME TABLE %s TO %s, %s TO %[1]s", t.Name, old, ghost), "DROP TABLE "+old), swaps)
 }
 
 func (g *Generator) alterLikeGhost(t *oracle.Table) *proposal {
@@ -116,7 +105,7 @@ func (g *Generator) truncate(t *oracle.Table) *proposal {
 	if g.link.isParent(t) {
 		return nil
 	}
-	return propose(touch(t, marks|dropsKeys), g.defaultSession().run("TRUNCATE "+sqlgen.Quote(t.Name))...)
+	return propose(touch(t, dropsKeys), g.defaultSession().run("TRUNCATE "+sqlgen.Quote(t.Name))...)
 }
 
 func (g *Generator) rename(t *oracle.Table) *proposal {
@@ -124,7 +113,7 @@ func (g *Generator) rename(t *oracle.Table) *proposal {
 		return nil
 	}
 	statement := fmt.Sprintf(g.of("RENAME TABLE %s TO %s", "ALTER TABLE %s RENAME %s"), t.Name, g.newName(generations[generationOf(t)]))
-	return g.addChildren(propose(touch(t, renames|addsKeys), g.defaultSession().run(statement)...), t)
+	return g.addChildren(propose(touch(t, 0), g.defaultSession().run(statement)...), t)
 }
 
 var keyDefinition = regexp.MustCompile(`,\n  ((?:\w+ )?KEY .*[^,\n]|CONSTRAINT .*[^,\n])`)
@@ -134,7 +123,7 @@ var keyDefinition = regexp.MustCompile(`,\n  ((?:\w+ )?KEY .*[^,\n]|CONSTRAINT .
 func (g *Generator) reloadDump(t *oracle.Table) *proposal {
 	s, name, columns := g.defaultSession(), sqlgen.Quote(t.Name), join(listWritable(t), quoteColumn)
 	s.mode = "NO_AUTO_VALUE_ON_ZERO"
-	create, limit, traits := g.family.ShowCreate(t.Name), "", marks|inserts
+	create, limit, traits := g.family.ShowCreate(t.Name), "", inserts
 	if !g.link.isParent(t) && g.Chance(50) {
 		limit, traits = " LIMIT 5", traits|dropsKeys
 	}

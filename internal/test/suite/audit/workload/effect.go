@@ -16,14 +16,9 @@ const (
 	inserts trait = 1 << iota // with row events, like the next two
 	updates
 	deletes
-	addsKeys // without row events, like the next two
-	dropsKeys
-	cascades
-	marks // cdcd may verify the topic afterwards
-	renames
+	dropsKeys // without row events
 	swaps     // a copy replaces the table
 	defersKey // the table gets its rows before its key
-	excludes  // the table leaves the table list, and returns in the next round
 )
 
 // effect describes what a proposal does to one table.
@@ -51,7 +46,6 @@ func observe(before, after *oracle.Table, traits trait) effect {
 		key := row.Identify(after.KeyColumns())
 		delete(dropped, key)
 		if old[key] == nil {
-			e.traits |= addsKeys
 			continue
 		}
 		for _, name := range after.Names() {
@@ -99,7 +93,5 @@ type situation struct {
 	effect
 	scenario.Settings
 
-	topic   *oracle.Topic
-	renamed bool // see Generator
-	repair  string
+	topic *oracle.Topic
 }

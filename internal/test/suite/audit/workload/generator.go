@@ -39,7 +39,6 @@ type Generator struct {
 	link     link
 	expires  bool // retention deletes records
 	excluded bool // the family is not in the table list
-	renamed  bool // a table has had another name
 	serial   int
 }
 
@@ -137,7 +136,6 @@ func (g *Generator) offer(name string, p *proposal) bool {
 		g.reached[f.name] = g.round.Number
 	}
 	g.family.Run(p.steps...)
-	g.renamed = g.renamed || slices.ContainsFunc(p.effects, func(e effect) bool { return e.has(renames | swaps) })
 	if step := p.steps[0]; step.Verb == scenario.Capture {
 		g.excluded = step.Text == "false"
 	}
@@ -146,7 +144,7 @@ func (g *Generator) offer(name string, p *proposal) bool {
 
 func (g *Generator) reaches(p *proposal, applies func(situation) bool) bool {
 	return slices.ContainsFunc(p.effects, func(e effect) bool {
-		return applies(situation{e, g.settings, g.family.Topic(e.before.Name), g.renamed, g.round.Repair})
+		return applies(situation{e, g.settings, g.family.Topic(e.before.Name)})
 	})
 }
 

@@ -39,7 +39,7 @@ func (g *Generator) editTableList(*oracle.Table) *proposal {
 	p := &proposal{steps: []scenario.Step{scenario.Capture.With(g.excluded)}}
 	if !g.excluded {
 		for _, t := range g.family.Tables() { // the effect of the writes that the connector will miss
-			p.effects = append(p.effects, touch(t, excludes|marks|dropsKeys|addsKeys))
+			p.effects = append(p.effects, touch(t, dropsKeys))
 		}
 	}
 	return p
@@ -54,5 +54,5 @@ func (g *Generator) editKey(t *oracle.Table) *proposal {
 	if !g.round.Edits || generationOf(t) < 0 || !isPlain || t.KeyColumns() == nil || slices.Contains(t.KeyColumns(), c.Name) {
 		return nil
 	}
-	return propose(observe(t, &after, marks), scenario.Key.With(t.Name, list))
+	return propose(observe(t, &after, 0), scenario.Key.With(t.Name, list))
 }

@@ -27,7 +27,6 @@ func DrawSettings(seed uint64) scenario.Settings {
 type Round struct {
 	Number        int
 	Before, After []scenario.Step // around the steps of the families
-	Repair        string          // the text of [scenario.Repair], or ""
 	// Edits allows the families to edit the connector, which restarts it.
 	Edits bool
 }
@@ -40,14 +39,11 @@ func DrawRound(seed uint64, number int) Round {
 	}
 	switch n := r.IntN(100); {
 	case n < 25:
-		round.Repair = scenario.Manually
+		round.Before = append(round.Before, scenario.Repair.With(scenario.Manually))
 	case n < 35:
-		round.Repair = scenario.Interrupted
+		round.Before = append(round.Before, scenario.Repair.With(scenario.Interrupted))
 	case n < 38:
-		round.Repair = scenario.Unprompted
-	}
-	if round.Repair != "" {
-		round.Before = append(round.Before, scenario.Repair.With(round.Repair))
+		round.Before = append(round.Before, scenario.Repair.With(scenario.Unprompted))
 	}
 	switch r.IntN(10) {
 	case 0:
@@ -59,6 +55,7 @@ func DrawRound(seed uint64, number int) Round {
 	if round.Edits {
 		round.Before = append(round.Before, scenario.Set.With(pick(r,
 			"cdcd.helper.tables=auto", "cdcd.helper.tables=exclude", "cdcd.repair.max.deletes=0", "cdcd.repair.max.deletes=1000",
+			"cdcd.repair.max.writes=0", "cdcd.repair.max.writes=1000", "cdcd.repair.explained.deletes=limit", "cdcd.repair.explained.deletes=allow",
 			"incremental.snapshot.chunk.size=3", "cdcd.snapshot.new.tables=true", "cdcd.snapshot.new.tables=false")))
 	}
 	return round

@@ -106,14 +106,12 @@ func (g *Generator) changeParent(t *oracle.Table) *proposal {
 		p = propose(touch(t, deletes).in(s), s.run(g.deleteRows(t))...)
 	}
 	for _, child := range g.listDescendants(t) {
-		traits := marks | cascades
+		var traits trait
 		switch {
 		case g.settings.Server == mysqltest.MySQL97: // it logs cascades
 			traits = updates
-		case isDelete && g.link.onDelete == "CASCADE":
-			traits |= dropsKeys
-		case g.link.inKey:
-			traits |= dropsKeys | addsKeys
+		case isDelete && g.link.onDelete == "CASCADE", g.link.inKey:
+			traits = dropsKeys
 		}
 		p.effects = append(p.effects, touch(child, traits).in(s))
 	}
