@@ -65,6 +65,11 @@ func (c *Cluster) Tail(topics ...string) *Tail {
 // SetTopics replaces the topics to read. It keeps the offsets of those that were already read.
 func (t *Tail) SetTopics(topics ...string) { t.topics = topics }
 
+// Rewind discards the offsets of a topic, which is necessary after its deletion.
+func (t *Tail) Rewind(topic string) {
+	maps.DeleteFunc(t.next, func(p partition, _ int64) bool { return p.topic == topic })
+}
+
 // Next is like [Cluster.Read], but omits the records that earlier calls returned.
 func (t *Tail) Next(ctx context.Context) ([]Record, error) {
 	ends, err := t.cluster.awaitStableOffsets(ctx, t.topics)

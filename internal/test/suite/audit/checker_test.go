@@ -17,6 +17,8 @@ type phase struct {
 var (
 	streaming = phase{"streaming", false, oracle.CheckReported}
 	automatic = phase{"automatic repair", true, oracle.CheckRepaired}
+	// oneRemedy follows each remedy, because a later one could hide its harm.
+	oneRemedy = phase{"a remedy", true, func(oracle.Comparison, oracle.Report) *oracle.Finding { return nil }}
 	remedies  = phase{"remedies", true, oracle.CheckRemedied}
 )
 
@@ -86,6 +88,14 @@ func (c *checker) checkTopics(o observation) {
 		if len(selectNamed(t.Name, o.tables...)) == 0 {
 			c.checkFormerTable(o, *t)
 		}
+	}
+}
+
+// resetTopic follows the deletion of a topic.
+func (c *checker) resetTopic(table string, tables []*oracle.Table) {
+	delete(c.topics, table)
+	for _, t := range selectNamed(table, tables...) {
+		c.compared[table] = c.Topic(table).Compare(t)
 	}
 }
 

@@ -115,13 +115,17 @@ type verifications struct {
 	}
 }
 
-type marks struct {
-	Marks []struct {
-		Output                           output
-		Reason, Cause, Fix, Unverifiable string
-		Time                             time.Time
-	}
+type marks struct{ Marks []mark }
+
+type mark struct {
+	Output                           output
+	Reason, Cause, Fix, Unverifiable string
+	Time                             time.Time
+	Obstacle                         any
+	Steps                            []oracle.Step
 }
+
+func (m mark) needsOperator() bool { return m.Unverifiable != "" || m.Obstacle != nil }
 
 // readReports returns what cdcd states about each topic. Every state other than "clean" belongs here.
 func (c *connector) readReports() map[tableID]oracle.Report {
@@ -132,15 +136,15 @@ func (c *connector) readReports() map[tableID]oracle.Report {
 	reports := map[tableID]oracle.Report{}
 	for _, m := range list.Marks {
 		r := reports[m.Output.Table]
-		r.Doubts, r.Remedies = append(r.Doubts, m.Reason+": "+m.Cause), append(r.Remedies, m.Fix)
-		r.NeedsOperator = r.NeedsOperator || m.Unverifiable != ""
+		r.Doubts, r.Remedies = append(r.Doubts, m.Reason+": "+m.Cause), append(r.Remedies, oracle.Remedy{Steps: m.Steps, Command: m.Fix})
+		r.NeedsOperator = r.NeedsOperator || m.needsOperator()
 		reports[m.Output.Table] = r
 	}
 	for _, v := range runs.Outputs {
 		r := reports[v.Output.Table]
 		r.LastResult = strings.TrimSpace("last result: " + v.Outcome + " " + v.Reason + v.Error)
 		if v.Wait != nil {
-			r.NeedsOperator, r.Remedies = true, []string{"cdcd marks approve " + c.name}
+			r.NeedsOperator, r.Remedies = true, []oracle.Remedy{{Command: "cdcd marks approve " + c.name}}
 		}
 		reports[v.Output.Table] = r
 	}
@@ -163,7 +167,7 @@ func (c *connector) awaitPlans() {
 			return false
 		}
 		for _, m := range list.Marks {
-			isPlanned := m.Unverifiable != ""
+			isPlanned := m.needsOperator()
 			for _, v := range runs.Outputs {
 				isPlanned = isPlanned || (v.Output == m.Output && (v.Queued || v.Wait != nil || v.Time.After(m.Time)))
 			}

@@ -2,7 +2,6 @@ package audit
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -151,37 +150,6 @@ func (r *run) repairAutomatically() {
 	r.connector.awaitRepairs()
 }
 
-// runRemedies runs each printed command once, including those that appear only after another one.
-func (r *run) runRemedies() {
-	for done := map[string]bool{}; ; {
-		r.catchUp()
-		commands := slices.DeleteFunc(r.listRemedies(r.connector.readReports()), func(c string) bool { return done[c] })
-		if len(commands) == 0 {
-			return
-		}
-		verb, _, _ := strings.Cut(commands[0], " "+r.connector.name)
-		r.tally.count("remedies", verb)
-		r.connector.runCommand(commands[0])
-		done[commands[0]] = true
-		if strings.HasSuffix(verb, "approve") {
-			r.connector.awaitRepairs()
-		}
-	}
-}
-
-// listRemedies returns the distinct commands that cdcd prints for the active families.
-func (r *run) listRemedies(reports map[tableID]oracle.Report) []string {
-	commands := map[string]bool{}
-	for id, report := range reports {
-		if slices.ContainsFunc(r.listActive(), func(f *family) bool { return f.name == id.DB }) {
-			for _, command := range report.Remedies {
-				commands[command] = true
-			}
-		}
-	}
-	return slices.Sorted(maps.Keys(commands))
-}
-
 // check checks all families, and reports whether cdcd prints a remedy.
 func (r *run) check(p phase) (marked bool) {
 	r.catchUp()
@@ -197,5 +165,5 @@ func (r *run) check(p phase) (marked bool) {
 		f.checkTopics(o)
 		r.tally.countComparisons(o, f.compared)
 	}
-	return len(r.listRemedies(reports)) > 0
+	return len(r.listProcedures(reports)) > 0
 }

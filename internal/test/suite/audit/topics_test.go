@@ -82,6 +82,14 @@ func (ts *topics) read(format oracle.Format) map[string][]*oracle.Record {
 	return records
 }
 
+// remove deletes topics. The next read starts at the beginning of their successors.
+func (ts *topics) remove(names ...string) {
+	must(ts.t, ts.kafka.Delete(ts.t.Context(), names...))
+	for _, name := range names {
+		ts.tail.Rewind(name)
+	}
+}
+
 // expire deletes a record and those before it.
 func (ts *topics) expire(id tableID, r *oracle.Record, compacted bool) {
 	for topic, table := range ts.tables {

@@ -1,8 +1,10 @@
 package oracle
 
 import (
+	"cmp"
 	"encoding/base64"
 	"fmt"
+	"reflect"
 	"slices"
 )
 
@@ -36,10 +38,30 @@ func (c Check) Failf(format string, args ...any) *Finding {
 // Report is what cdcd states about a topic.
 type Report struct {
 	Doubts   []string // the reasons why the topic may differ; none if it is clean
-	Remedies []string // the printed commands that end them
+	Remedies []Remedy // the printed ways to end them
 	// NeedsOperator means that cdcd has announced that it will not repair the topic by itself.
 	NeedsOperator bool
 	LastResult    string
+}
+
+// Remedy is a command, and the steps that must precede it.
+type Remedy struct {
+	Steps   []Step
+	Command string
+}
+
+// Step is an instruction for the operator.
+type Step struct {
+	Text    string
+	Command string // "" if cdcd has none
+}
+
+// String lists the commands, and the texts of the steps that have none.
+func (r Remedy) String() (text string) {
+	for _, s := range r.Steps {
+		text += cmp.Or(s.Command, s.Text) + "; "
+	}
+	return text + r.Command
 }
 
 // IsClean reports whether cdcd claims that the topic equals its table.
@@ -89,7 +111,11 @@ func CheckHarmless(before, after Comparison) *Finding {
 }
 
 // CheckNeeded checks the records of a repair. If any row has a wrong value, it may overwrite all of them.
+// If values are only inexact, it must change a record.
 func CheckNeeded(before Comparison, written []*Record) *Finding {
+	if len(written) > 0 && !before.Differs() && !slices.ContainsFunc(written, before.isChangedBy) {
+		return NeedlessWrite.Failf("a repair repeated %d records of an equal topic", len(written))
+	}
 	if before.table.KeyColumns() == nil || len(before.find(Different, Inexact)) > 0 {
 		return nil
 	}
@@ -101,6 +127,12 @@ func CheckNeeded(before Comparison, written []*Record) *Finding {
 		}
 	}
 	return nil
+}
+
+// isChangedBy reports whether a record does more than repeat the row of its key's last record.
+func (c Comparison) isChangedBy(r *Record) bool {
+	last := c.keys[r.identify(c.table)].record
+	return last == nil || last.keyBytes != r.keyBytes || !reflect.DeepEqual(last.after, r.after)
 }
 
 // CheckHidden requires that a record lacks the column that all the tables hide. It may be that of a helper table.

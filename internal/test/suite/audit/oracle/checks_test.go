@@ -110,6 +110,16 @@ func TestChecks_Repairs(t *testing.T) {
 	}
 }
 
+func TestChecks_RepairsOfInexactValues(t *testing.T) {
+	for repair, want := range map[string]Check{"1:0": NeedlessWrite, "1:null": ""} {
+		tp, table := &Topic{}, newTable(Schemaless, "date", "1:0000-00-00")
+		publish(t, tp, "1:0")
+		if got := CheckNeeded(tp.Compare(table), publish(t, tp, repair)); checkOf(got) != want {
+			t.Errorf("%s: got %v, want %q", repair, got, want)
+		}
+	}
+}
+
 // The valid values are those of docs/reference/types.md.
 func TestChecks_Values(t *testing.T) {
 	for _, c := range []struct {

@@ -44,9 +44,6 @@ func (tp *Topic) Expire(r *Record) {
 	tp.starts[r.Partition] = r.Offset + 1
 }
 
-// HasExpired reports whether retention has deleted any record.
-func (tp *Topic) HasExpired() bool { return tp.starts != nil }
-
 func (tp *Topic) isExpired(r *Record) bool { return r.Offset < tp.starts[r.Partition] }
 
 // Outcome is the result of comparing one key.
@@ -68,6 +65,7 @@ var differences = []Outcome{Missing, Extra, Different, Duplicate}
 type result struct {
 	outcome Outcome
 	detail  string
+	record  *Record // the last one, if the outcome is Right or Inexact
 }
 
 // Comparison is the result of comparing a topic with its table.
@@ -80,7 +78,7 @@ type Comparison struct {
 
 // Compare compares each key. The result is empty for a table without a key.
 func (tp *Topic) Compare(t *Table) Comparison {
-	c, columns := Comparison{table: t, keys: map[string]result{}, expired: tp.HasExpired()}, tp.chooseKey(t)
+	c, columns := Comparison{table: t, keys: map[string]result{}, expired: tp.starts != nil}, tp.chooseKey(t)
 	if columns == nil {
 		return c
 	}
@@ -99,7 +97,7 @@ func (tp *Topic) Compare(t *Table) Comparison {
 		case len(records[key]) > 1:
 			c.keys[key] = result{outcome: Duplicate}
 		case len(records[key]) == 1:
-			c.keys[key] = compareRow(t, row, records[key][0].after)
+			c.keys[key] = compareRow(t, row, records[key][0])
 		case expired[key]:
 			c.keys[key] = result{outcome: Expired}
 		default:
@@ -119,9 +117,10 @@ func (tp *Topic) chooseKey(t *Table) []string {
 }
 
 // compareRow ignores the fields of dropped columns.
-func compareRow(t *Table, stored Row, after image) result {
+func compareRow(t *Table, stored Row, r *Record) result {
+	after := r.after
 	if _, ok := after.fields[t.Hidden]; ok {
-		return result{Different, ": it has the hidden column " + t.Hidden}
+		return result{outcome: Different, detail: ": it has the hidden column " + t.Hidden}
 	}
 	published, outcome := after.decode(t), Right
 	for _, c := range t.Columns {
@@ -137,10 +136,10 @@ func compareRow(t *Table, stored Row, after image) result {
 		case want == image{fields: after.fields}.decode(t).Quote(c.Name): // only the schema is old, as for day 0 and millisecond 0
 			outcome = Inexact
 		default:
-			return result{Different, fmt.Sprintf(": %s %.40s %s is %.80s in the table, and %.80s in the topic", c.Name, c.ColumnType, c.Extra, want, got)}
+			return result{outcome: Different, detail: fmt.Sprintf(": %s %.40s %s is %.80s in the table, and %.80s in the topic", c.Name, c.ColumnType, c.Extra, want, got)}
 		}
 	}
-	return result{outcome: outcome}
+	return result{outcome: outcome, record: r}
 }
 
 // find returns the sorted keys that have one of the outcomes.
