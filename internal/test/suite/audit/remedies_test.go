@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"cdcd/internal/test/env/wait"
 	"cdcd/internal/test/suite/audit/oracle"
 )
 
@@ -62,20 +63,40 @@ func (r *run) findActive(database string) *family {
 	return nil
 }
 
-// runRemedies follows each printed remedy once, including those that appear only after another one.
+// runRemedies follows the printed remedies, including those that appear only after another one.
 func (r *run) runRemedies() {
-	for done := map[string]bool{}; ; r.check(oneRemedy) {
-		r.catchUp()
-		open := slices.DeleteFunc(r.listProcedures(r.connector.readReports()), func(p *procedure) bool { return done[p.name] })
-		if len(open) == 0 {
-			return
+	r.catchUp()
+	first := r.listProcedures(r.connector.readReports())
+	for open, done := first, map[tableID][]string{}; len(open) > 0; {
+		p := open[0]
+		r.follow(p)
+		verb, _, _ := strings.Cut(p.name, " "+r.connector.name)
+		for id := range p.tables {
+			done[id] = append(done[id], p.name)
+			if slices.ContainsFunc(first, func(q *procedure) bool { return q.name == p.name && q.tables[id] }) {
+				r.tally.count("remedies", verb)
+			} else {
+				r.tally.count("remedies after another one", verb)
+			}
 		}
-		r.follow(open[0])
-		done[open[0].name] = true
+		reports := r.connector.readReports()
+		r.checkEnded(reports, done)
+		open = r.listProcedures(reports)
 	}
 }
 
-// follow runs the steps and the command. It adds no wait between them, because the mark prints none.
+// checkEnded requires that no topic still needs a procedure that has run for it.
+func (r *run) checkEnded(reports map[tableID]oracle.Report, done map[tableID][]string) {
+	for _, p := range r.listProcedures(reports) {
+		for id := range p.tables {
+			if f, report := r.findActive(id.DB), reports[id]; f != nil && slices.Contains(done[id], p.name) {
+				f.fail(remedies, id.Name, oracle.FailedRemedy.Failf("%q remains after %q; %s", report.Doubts, done[id], report.LastResult))
+			}
+		}
+	}
+}
+
+// follow runs the steps and the command, and checks their records.
 func (r *run) follow(p *procedure) {
 	for _, step := range p.Steps {
 		if step.Command != "" {
@@ -84,12 +105,32 @@ func (r *run) follow(p *procedure) {
 			r.deleteTopics(p.deleted)
 		}
 	}
+	r.awaitDeletions(p.deleted)
 	r.connector.runCommand(p.Command)
 	if strings.HasPrefix(p.Command, "cdcd marks approve ") {
 		r.connector.awaitRepairs()
 	}
-	verb, _, _ := strings.Cut(p.name, " "+r.connector.name)
-	r.tally.add("remedies by first command", verb, len(p.tables))
+	if !strings.HasPrefix(p.Command, "cdcd marks dismiss ") {
+		r.check(oneRemedy)
+	}
+}
+
+// awaitDeletions waits until cdcd has marked the deleted topics, as the last step of a rebuild requires.
+func (r *run) awaitDeletions(tables map[string]tableID) {
+	isDeletion := func(doubt string) bool { return strings.HasPrefix(doubt, "target: ") }
+	pending := slices.Collect(maps.Values(tables))
+	wait.Within(stallTimeout, func() bool {
+		reports := r.connector.readReports()
+		pending = slices.DeleteFunc(pending, func(id tableID) bool {
+			return reports[id].IsClean() || slices.ContainsFunc(reports[id].Doubts, isDeletion) // an automatic repair may come first
+		})
+		return len(pending) == 0
+	})
+	for _, id := range pending {
+		if f := r.findActive(id.DB); f != nil {
+			f.fail(remedies, id.Name, oracle.FailedRemedy.Failf("cdcd does not report the deletion of the topic"))
+		}
+	}
 }
 
 func (r *run) deleteTopics(tables map[string]tableID) {
