@@ -101,7 +101,7 @@ func (m Mark) Steps(connector string) []Step {
 			{Text: "Delete topic " + cmp.Or(m.Topic, "of "+m.Output.String()) + " and the consumers' state"},
 			{"Resume the connector, and wait until it reports the deletion", control("resume")},
 		}
-	default:
-		return nil
+	case ByRepair, ByDeletes, BySnapshot, ByDismissal:
 	}
+	return nil
 }

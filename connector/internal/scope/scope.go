@@ -28,7 +28,7 @@ type Scope struct {
 func New(cfg *config.Config) *Scope {
 	return &Scope{
 		cfg: cfg, encoder: sync.OnceValues(func() (*format.Encoder, error) { return newEncoder(cfg.Format) }),
-		analyzer: sync.OnceValues(func() (*compare.Analyzer, error) { return compare.NewAnalyzer(context.Background(), cfg) }), // it opens no connection
+		analyzer: sync.OnceValues(func() (*compare.Analyzer, error) { return compare.NewAnalyzer(context.Background(), cfg) }), //nolint:forbidigo // it opens no connection
 	}
 }
 

@@ -94,8 +94,8 @@ const limitWindow = 24 * time.Hour
 func (h hourlyKeys) isExpired(now time.Time) bool { return now.Sub(h.Hour) >= limitWindow+time.Hour }
 
 // sum returns the keys of the last 24 hours, and of the rest of the oldest hour.
-func (u usage) sum(now time.Time) (keys int64) {
-	for _, h := range u {
+func (u *usage) sum(now time.Time) (keys int64) {
+	for _, h := range *u {
 		if !h.isExpired(now) {
 			keys += h.Keys
 		}

@@ -95,7 +95,7 @@ func (a *Analyzer) Output(t *schema.Table, name string) *Output {
 	if i < 0 {
 		return &Output{Table: t, Name: name, Refusal: "the connector has no such contract"}
 	}
-	return a.kinds[i].analyze(t, lineage{})
+	return analyze(&a.kinds[i], t, lineage{})
 }
 
 // Outputs returns the outputs of a connector. tables holds all current definitions, and versions
@@ -110,7 +110,7 @@ func Outputs(ctx context.Context, cfg *config.Config, tables, versions []*schema
 	for _, kind := range a.kinds {
 		for _, t := range tables {
 			if t.IsTable() && kind.publishes(t.ID) {
-				outputs = append(outputs, kind.analyze(t, past.lineage(t.ID)))
+				outputs = append(outputs, analyze(&kind, t, past.lineage(t.ID)))
 			}
 		}
 	}
@@ -142,7 +142,7 @@ func (o *Output) KeySpace() string {
 }
 
 // analyze returns a copy of kind for a table, with the fields that do not depend on other outputs.
-func (kind *Output) analyze(t *schema.Table, past lineage) *Output {
+func analyze(kind *Output, t *schema.Table, past lineage) *Output {
 	o := new(*kind)
 	o.Table, o.lineage = t, past
 	s, err := o.describe(t)

@@ -10,6 +10,7 @@ import (
 
 	"cdcd/connector"
 	"cdcd/internal/health/humanize"
+	"cdcd/internal/mark"
 	"cdcd/internal/test/env/virtual"
 )
 
@@ -81,11 +82,11 @@ func expectNoWait(w *world, _ arguments) {
 
 // expectFix requires that the instructions of a mark contain a string.
 func expectFix(w *world, args arguments) {
-	var text string
+	var steps []mark.Step
 	for _, m := range must(verifiedConnector{w.cluster}.Marks(w.ctx)).Marks {
-		text += fmt.Sprint(humanize.Fix(m))
+		steps = append(steps, humanize.Fix(m)...)
 	}
-	if !strings.Contains(text, args[0]) {
+	if text := fmt.Sprint(steps); !strings.Contains(text, args[0]) {
 		w.trace.violate("expectation", "the marks print %s, want %q", text, args[0])
 	}
 }
