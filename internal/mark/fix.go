@@ -14,6 +14,7 @@ const (
 	NoStream          = "snapshot.mode does not stream changes"
 	Overridden        = "the table has a select override"
 	Keyless           = "the table has no key"
+	Unordered         = "the table has no key by which its rows can be read in order"
 )
 
 // Remedy is a way to end a mark. The values are stored.
@@ -73,7 +74,7 @@ func (m Mark) FixCommand(connector string) string {
 	case ByDeletes:
 		return "cdcd verify " + name + " " + message.ShellWord(table) + " --marked --repair --delete-extra"
 	case BySnapshot:
-		return message.SnapshotCommand(connector, m.Unverifiable == Keyless, table)
+		return message.SnapshotCommand(connector, m.Unverifiable == Keyless || m.Unverifiable == Unordered, table)
 	case ByDismissal:
 	}
 	command := "cdcd marks dismiss " + name + " --table " + message.ShellWord(table)

@@ -21,6 +21,7 @@ func TestFixCommand(t *testing.T) {
 		{Mark{Key: values}, `cdcd verify 'my shop' --marked --repair`},
 		{Mark{Key: values, Unverifiable: "Pulsar"}, "cdcd snapshot " + names},
 		{Mark{Key: values, Unverifiable: Keyless}, "cdcd snapshot --blocking " + names},
+		{Mark{Key: values, Unverifiable: Unordered}, "cdcd snapshot --blocking " + names},
 		{Mark{Key: values, Unverifiable: Outbox}, dismiss + "--reason values"},
 		{Mark{Key: values, Unverifiable: "Pulsar", KeyChanged: true}, dismiss + "--reason values"},
 		{Mark{Key: values, Unverifiable: "dropped", Dropped: time.Now()}, dismiss + "--reason values"},

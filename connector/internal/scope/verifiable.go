@@ -2,6 +2,7 @@ package scope
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"sync"
 
@@ -14,6 +15,7 @@ import (
 	"cdcd/sink/format"
 	"cdcd/sink/shape"
 	"cdcd/sink/transform"
+	"cdcd/snapshot"
 )
 
 // Traits implements [mark.Scope] with the analysis that cdcd verify uses.
@@ -50,8 +52,14 @@ func (s *Scope) explainRefusal(o *compare.Output) string {
 	case s.cfg.SinkType != "":
 		reason = "the connector writes to " + s.cfg.SinkType + ", and cdcd verify reads only Kafka"
 	}
-	if reason != "" && len(o.Table.Key) == 0 && (custom == nil || len(custom(o.Table)) == 0) {
+	if reason == "" {
+		return ""
+	}
+	if len(o.Table.Key) == 0 && (custom == nil || len(custom(o.Table)) == 0) {
 		return mark.Keyless
+	}
+	if _, err := snapshot.NewIncrement(o.Table, "", ""); errors.Is(err, snapshot.ErrNoKey) {
+		return mark.Unordered
 	}
 	return reason
 }

@@ -57,6 +57,7 @@ func TestTraits_AgreeWithVerify(t *testing.T) {
 		"entity":                {properties: "skipped.operations=u;" + entity + "}"},
 		"keyless":               {"", "id INT", mark.Keyless},
 		"keyless and unwrapped": {unwrapRecords, "id INT", mark.Keyless},
+		"only a custom key":     {"message.key.columns=d.t:id", "id INT NOT NULL", mark.Unordered},
 		"outbox":                {step + "EventRouter", outbox, mark.Outbox},
 		"nullable key":          {"message.key.columns=d.t:b", "", "same record key"},
 		"stream":                {entity + ", kind: stream}", "", "event stream"},
