@@ -17,6 +17,7 @@ var limits = []struct {
 	{"a repair needs InnoDB", func(s situation) bool { return s.after.Engine != "InnoDB" }},
 	{"a row image lacks a required column", situation.omitsRequiredColumn},
 	{"the key does not identify a row", situation.hasInexactKey},
+	{"no unique index covers a custom key", situation.hasUnenforcedKey},
 	{"a virtual column depends on the writer's session", situation.logsOtherVirtualValue},
 }
 
@@ -51,6 +52,18 @@ func (s situation) hasInexactKey() bool {
 		}
 		isInexact := isKind(c, "timestamp", "year", "uuid", "float", "double") || c.ColumnType == "tinyint(1)"
 		return s.Format != oracle.Init && (isInexact || slices.ContainsFunc(s.after.Rows, func(r oracle.Row) bool { return s.Format.Loses(c, r) }))
+	})
+}
+
+// hasUnenforcedKey reports whether several rows can have the same custom key. cdcd cannot verify such a topic,
+// as for a table without a key, so only a dismissal ends a mark that a snapshot cannot end.
+func (s situation) hasUnenforcedKey() bool {
+	isUnusable := func(name string) bool {
+		c := s.after.Column(name)
+		return c == nil || c.Nullable || !s.inKey(c)
+	}
+	return s.after.CustomKey != nil && !slices.ContainsFunc(s.after.Indexes, func(ix sqlgen.Index) bool {
+		return ix.Unique && !slices.ContainsFunc(ix.Columns, isUnusable)
 	})
 }
 
