@@ -36,16 +36,26 @@ func (c *Comparer) explainAbsentField(ctx context.Context, readings []Expected, 
 	return verdict{outcome, [...]string{Outdated: reasonColumns, Unknown: reasonRenamed, Different: ""}[outcome]}
 }
 
-// isDropped reports whether a field that the current records lack is that of a dropped or renamed column.
-// It may still contain a hidden value.
-func (c *Comparer) isDropped(id fieldID) bool {
+// explainFormer reports whether a field that the current records lack belongs to no current column, and
+// whether that column may have been renamed. The field may still contain a hidden value.
+func (c *Comparer) explainFormer(id fieldID) (dropped, mayBeRenamed bool) {
 	named := func(column schema.Column) bool {
 		return column.Name == id.name || shape.AdjustFieldName(string(c.output.cfg.Format.FieldNames), column.Name) == id.name
 	}
 	// In StringConverter's output, an unknown field may be a part of the preceding one. If the whole value is
 	// one column, such as a POINT, no member is known.
 	r := c.topicValue
-	return !r.decoder.OmitsNulls() && r.selection.fields[0].name != "" && !slices.ContainsFunc(c.output.Table.Columns, named)
+	if r.decoder.OmitsNulls() || r.selection.fields[0].name == "" || slices.ContainsFunc(c.output.Table.Columns, named) {
+		return false, false
+	}
+	next := c.output.Table
+	for _, old := range c.versions() {
+		if slices.ContainsFunc(old.table.Columns, named) { // a statement that adds no column renames none
+			return true, slices.ContainsFunc(next.Columns, func(column schema.Column) bool { return old.table.Column(column.Name) < 0 })
+		}
+		next = old.table
+	}
+	return true, true
 }
 
 // explainExtraField classifies a field of a record that the row's record lacks.

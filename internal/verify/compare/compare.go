@@ -64,11 +64,12 @@ func (c *Comparer) Compare(ctx context.Context, readings []Expected, r *topic.Re
 		return result, nil
 	}
 	wanted, found := readings[0].value, c.topicValue.cells
+	mayBeRenamed := slices.ContainsFunc(found, func(got cell) bool { return got.mayBeRenamed && !got.dropped && !got.isNull() })
 	for i := range wanted {
 		want, got := &wanted[i], findCell(found, wanted[i].fieldID)
 		var v verdict
 		switch {
-		case got == nil && slices.ContainsFunc(readings, func(e Expected) bool { return findCell(e.value, want.fieldID).isNull() }):
+		case got == nil && !mayBeRenamed && slices.ContainsFunc(readings, func(e Expected) bool { return findCell(e.value, want.fieldID).isNull() }):
 			continue
 		case got == nil:
 			v = c.explainAbsentField(ctx, readings, i, r)

@@ -90,7 +90,7 @@ func (o *Output) NewComparer() (*Comparer, error) {
 		rowKey: newReader(o.keys, decode.Expected, key), rowValue: newReader(o.values, decode.Expected, value),
 		topicKey: newReader(o.keys, decode.Topic, key), topicValue: newReader(o.values, decode.Topic, value),
 	}
-	c.topicValue.isDropped = c.isDropped
+	c.topicValue.explainFormer = c.explainFormer
 	if c.hiding, err = o.describeHiding(); err != nil {
 		return nil, err
 	}

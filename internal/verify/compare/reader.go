@@ -21,7 +21,7 @@ type reader struct {
 	slots           []slot   // by position in the latest record, which avoids a map lookup for each field
 	ignored         []*field // see Comparer.IgnoreColumns
 	normalized, buf []byte
-	isDropped       func(fieldID) bool // may be nil
+	explainFormer   func(fieldID) (dropped, mayBeRenamed bool) // may be nil
 
 	// The result of the last read.
 	cells              []cell
@@ -36,7 +36,9 @@ type slot struct {
 	field    *field // nil if the current records lack the member
 	compared bool
 	dropped  bool // the member belongs to no current column
-	nameHash uint64
+	// mayBeRenamed means that the member is not dropped if the record lacks a current field.
+	mayBeRenamed bool
+	nameHash     uint64
 }
 
 // cell is the value of a compared field.
@@ -73,6 +75,7 @@ func addPath(paths *[][]string, path []string) int {
 func (r *reader) read(ctx context.Context, data []byte, headers []shape.Label) error {
 	fields, err := r.decoder.Decode(ctx, data, headers)
 	r.cells, r.matched, r.unmatched, r.isNull = r.cells[:0], 0, 0, data == nil
+	doubtful := false
 	for i := range fields {
 		f := &fields[i]
 		if i == len(r.slots) {
@@ -92,12 +95,28 @@ func (r *reader) read(ctx context.Context, data []byte, headers []shape.Label) e
 		case slices.Contains(r.ignored, s.field):
 			r.cells = append(r.cells, cell{*s, decode.Value{Kind: decode.Null}, f.Type})
 		case s.compared:
-			r.cells = append(r.cells, cell{*s, f.Value, f.Type})
+			r.cells, doubtful = append(r.cells, cell{*s, f.Value, f.Type}), doubtful || s.mayBeRenamed
 		case f.Name == "__deleted" && string(f.Value.Bytes) == "true": // from a former delete mode
 			r.matched |= deleted
 		}
 	}
+	if doubtful {
+		r.keepRenamed()
+	}
 	return err
+}
+
+// keepRenamed compares the cells whose columns may have become those that the record lacks.
+func (r *reader) keepRenamed() {
+	current := 0
+	for i := range r.cells {
+		if r.cells[i].field != nil {
+			current++
+		}
+	}
+	for i := 0; i < len(r.cells) && current < len(r.selection.fields); i++ {
+		r.cells[i].dropped = r.cells[i].dropped && !r.cells[i].mayBeRenamed
+	}
 }
 
 func (r *reader) newSlot(id fieldID) slot {
@@ -105,7 +124,9 @@ func (r *reader) newSlot(id fieldID) slot {
 	if s.field, s.compared = r.selection.lookup(id); s.field != nil {
 		id = s.field.fieldID // an alias has the hash of the current name
 	}
-	s.dropped = s.field == nil && r.isDropped != nil && r.isDropped(id)
+	if s.field == nil && r.explainFormer != nil {
+		s.dropped, s.mayBeRenamed = r.explainFormer(id)
+	}
 	s.nameHash = xxhash.Sum64String(id.name) + uint64(id.parent)<<8
 	return s
 }
