@@ -104,7 +104,7 @@ func (r *reader) stepArchived(ctx context.Context, body []byte) error {
 	}
 	r.pos = e.End
 	if r.cfg.cascades != nil && r.action == actionYield && !r.excludedSource {
-		r.markCascade(r.cfg.cascades.Unarchived(), true)
+		r.markCascade(r.cfg.cascades.Unarchived())
 	}
 	if err := r.handleEvent(h, e.Start, body); err != nil {
 		return r.handleEventError(ctx, err, e.Start, body)

@@ -37,20 +37,30 @@ type Parent struct {
 // Cascade holds the outputs that a change of a parent marks.
 type Cascade struct {
 	Outputs []mark.Output
-	Text    string // describes the cause
-	Columns []int  // an update cascades if it changes one of these, or if they are nil
+	Removed []mark.Output // further outputs, whose tables can only lose rows
+	Text    string        // describes the cause
+	Columns []int         // an update cascades if it changes one of these, or if they are nil
 }
 
-// markCascade marks the outputs of c. Only an update can give a child another key.
-func (r *reader) markCascade(c *Cascade, mayBeUpdate bool) {
-	if len(c.Outputs) == 0 || r.txn == nil {
+// Causes returns the causes for Outputs and Removed. Either may have no outputs.
+func (c *Cascade) Causes() [2]mark.Cause {
+	return [...]mark.Cause{
+		{Reason: mark.Cascade, Outputs: c.Outputs, Recurs: true},
+		{Reason: mark.Cascade, Outputs: c.Removed, Recurs: true, OnlyRemoves: true},
+	}
+}
+
+func (r *reader) markCascade(c *Cascade) {
+	if len(c.Outputs)+len(c.Removed) == 0 || r.txn == nil {
 		return
 	}
 	// A verification can clear the mark before XA COMMIT.
 	if b := r.xa.current; b != nil && !slices.Contains(b.cascades, c) {
 		b.cascades = append(b.cascades, c)
 	}
-	r.cfg.marks.Repeat(mark.Cause{Reason: mark.Cascade, Outputs: c.Outputs, KeyChanged: mayBeUpdate}, c.Text, r.txn.ID)
+	for _, cause := range c.Causes() {
+		r.cfg.marks.Repeat(cause, c.Text, r.txn.ID)
+	}
 }
 
 // checkCascades marks the outputs to which a rows event may have cascaded.
@@ -71,7 +81,7 @@ func (r *reader) checkCascades(e *rawRows, flags uint16) {
 }
 
 func (r *reader) markDelete(p *Parent) {
-	if r.markCascade(&p.Delete, false); p.Observe != nil {
+	if r.markCascade(&p.Delete); p.Observe != nil {
 		p.Observe(true, nil)
 	}
 }
@@ -79,7 +89,7 @@ func (r *reader) markDelete(p *Parent) {
 func (r *reader) markUpdate(p *Parent, changed []bool) {
 	for i := range p.Updates {
 		if c := &p.Updates[i]; changed == nil || c.Columns == nil || slices.ContainsFunc(c.Columns, func(n int) bool { return changed[n] }) {
-			r.markCascade(c, true)
+			r.markCascade(c)
 		}
 	}
 	if p.Observe != nil {

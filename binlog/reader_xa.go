@@ -138,7 +138,7 @@ func (r *reader) onResolved(x xid, start uint64, commit bool) error {
 	r.prepared = withoutBranch(r.prepared, x)
 	delete(r.xa.branches, x)
 	for i := 0; commit && i < len(r.xa.cascades[x]); i++ {
-		r.markCascade(r.xa.cascades[x][i], true)
+		r.markCascade(r.xa.cascades[x][i])
 	}
 	delete(r.xa.cascades, x)
 	r.resolveBranch(b, commit)

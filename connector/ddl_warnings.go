@@ -40,7 +40,7 @@ type warningTracker struct {
 func (s *session) newWarningTracker(ctx context.Context, info source.ServerInfo) (*warningTracker, error) {
 	records, err := advice.NewCompatChecker(ctx, s.cfg, nil, s.log)
 	return &warningTracker{s.at.tracker, s, info, unlogged.NewDetector(unlogged.Config{
-		Connector: &s.cfg, Tracker: s.at.tracker, Records: records, Marks: s.marks,
+		Connector: &s.cfg, Tracker: s.at.tracker, Records: records, Marks: s.marks, Rekeys: s.keys.rekeys,
 		IsVisible: func(id schema.ID) bool {
 			tracksAll := trackerOptions(&s.cfg) == nil // otherwise a newly captured database may lack tables
 			return tracksAll && (s.cfg.Filter.Table(id) || s.info.Grants.HasOn(source.PrivilegeSelect, id))
@@ -188,6 +188,9 @@ func (w *warningTracker) report(findings []unlogged.Finding, d schema.DDL) {
 	for _, f := range findings {
 		for _, c := range f.Causes {
 			w.s.marks.Add(c.At(d.Group), f.String())
+			if c.Rekeys && f.From != (schema.ID{}) {
+				w.s.backfill.Withhold(f.Table)
+			}
 		}
 		table, operation := zap.Stringer("table", f.Table), zap.String("operation", f.Operation)
 		switch {

@@ -10,6 +10,7 @@ import (
 	"cdcd/connector/internal/scope"
 	"cdcd/internal/base/message"
 	"cdcd/internal/mark"
+	"cdcd/internal/position"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink/target"
@@ -19,7 +20,7 @@ func (c *Connector) newRecorder() *mark.Recorder {
 	store, _ := c.deps.Store.(mark.Store)
 	return mark.NewRecorder(mark.Config{
 		Store: store, Scope: scope.New(&c.cfg), Logger: c.deps.Logger, Commit: c.inbox.RequestCommit, Position: c.status.describePosition,
-		StoresObstacles: func() bool { return levelOf(c.deps.Store) >= offsets.Level5 },
+		HasLevel5: func() bool { return levelOf(c.deps.Store) >= offsets.Level5 },
 	})
 }
 
@@ -55,6 +56,10 @@ func (s *session) trackTables(b *startPoint) {
 		tables = append(tables, &schema.Table{ID: id})
 	}
 	maps.DeleteFunc(s.out.dropped, func(id schema.ID, _ schema.Version) bool { return !routing.PublishesRows(s.cfg.Filter, id) })
+	if gtids := s.info.Position.GTIDs; gtids != nil {
+		executed, _ := position.ParseSet(s.info.Flavor, gtids.String()) // a verification checks this again
+		s.marks.SetOmitsSources(executed.HasOther(s.cfg.Sources.Published()))
+	}
 	s.marks.SetTables(slices.DeleteFunc(tables, func(t *schema.Table) bool { return !routing.PublishesRows(s.cfg.Filter, t.ID) }), s.out.dropped)
 	if b.state.Split == nil { // otherwise the configuration is not committed yet
 		s.marks.Prune()
@@ -71,14 +76,18 @@ func (s *session) trackChanges(ctx context.Context, changes []schema.Change) err
 			}
 		}
 	}
-	for id, t := range final {
+	for id, t := range final { // first, so that a table never shares its topic with its former name
 		if !isExisting(t) {
-			t = nil
-		} else if s.marks.IsUnknown(id) {
+			s.keys.follow(id, s.marks.SetTable(id, nil), nil)
+			delete(final, id)
+		}
+	}
+	for id, t := range final {
+		if s.marks.IsUnknown(id) {
 			created[id] = t
 		}
 		before := s.marks.SetTable(id, t)
-		if s.keys.follow(id, before, t); before == nil && t != nil {
+		if s.keys.follow(id, before, t); before == nil {
 			s.verifications.NoteCreated(t)
 		}
 	}

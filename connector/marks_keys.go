@@ -113,6 +113,16 @@ func (c *keyChecker) follow(id schema.ID, before, after *schema.Table) {
 	}
 }
 
+// rekeys implements [unlogged.Config.Rekeys].
+func (c *keyChecker) rekeys(before, after *schema.Table) bool {
+	from, to := mark.Output{Table: before.ID}, mark.Output{Table: after.ID}
+	if !slices.Contains(c.marks.Outputs(before.ID, mark.Values), from) || !slices.Contains(c.marks.Outputs(after.ID, mark.Values), to) {
+		return false
+	}
+	old, now := c.describe(before, from), c.describe(after, to)
+	return old.topic == now.topic && old.keys != now.keys
+}
+
 // adopt replaces the notes with the current formats. The topics must be empty, or have a mark that also
 // covers their keys.
 func (c *keyChecker) adopt(tables []*schema.Table) {

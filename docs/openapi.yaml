@@ -499,6 +499,7 @@ components:
               position: {type: string}
               time: {type: string, format: date-time}
               serial: {type: integer, description: Increases with each cause}
+              onlyRemoves: {type: boolean, description: No cause of a cascade mark has updated rows (since 0.5)}
               unverifiable: {type: string, description: Why cdcd verify cannot repair the topic}
               obstacle:
                 type: object

@@ -37,6 +37,7 @@ type Backfill struct {
 
 	failed     map[schema.ID]bool // waiting tables that are postponed; see Fail
 	renames    []schema.Rename    // the net renames of the statement being read; see NoteDDL
+	withheld   []event.Backfill   // see Withhold
 	undefined  bool               // a waiting table has no definition
 	unexamined bool               // a waiting table may be ready for its snapshot
 }
@@ -81,7 +82,7 @@ func (b *Backfill) Failed(id schema.ID) bool { return b != nil && b.failed[id] }
 // NoteDDL records the renames of a statement that the tracker is about to apply. It collapses
 // chains of renames. It omits a table that replaces another one, as in an online schema change.
 func (b *Backfill) NoteDDL(tracker *schema.Tracker, d schema.DDL) {
-	b.renames = nil
+	b.renames, b.withheld = nil, nil
 	existed := map[schema.ID]bool{}
 	for _, r := range tracker.Renames(d) {
 		if i := slices.IndexFunc(b.renames, func(o schema.Rename) bool { return o.To == r.From }); i >= 0 {
@@ -107,8 +108,15 @@ func (b *Backfill) StartsByRename(next event.Backfill) bool {
 	})
 }
 
-// wasPublished reports whether a table's topic has the rows that it had under a former name. Only a contract
-// keeps its topic.
+// Withhold prevents the statement of NoteDDL from starting the backfill of a change topic, which would get
+// new keys beside the old ones. b may be nil.
+func (b *Backfill) Withhold(id schema.ID) {
+	if b != nil {
+		b.withheld = append(b.withheld, event.Backfill{Table: id})
+	}
+}
+
+// wasPublished reports whether a table's topic has the records that the table would get under its new name.
 func (b *Backfill) wasPublished(old event.Backfill) bool { return old.Contract != "" && b.Selects(old) }
 
 // backfillRenamed requests the backfill of tables that a committed statement gave a captured
@@ -126,7 +134,7 @@ func (e *Stream) backfillRenamed() {
 		}
 		for _, next := range b.allowedBackfills(r.To) {
 			old := event.Backfill{Table: r.From, Contract: next.Contract}
-			if !b.wasPublished(old) || slices.Contains(unfinished, old) {
+			if (!b.wasPublished(old) || slices.Contains(unfinished, old)) && !slices.Contains(b.withheld, next) {
 				e.log.Info("backfilling a renamed table", zap.Stringer("table", next), zap.Stringer("from", r.From))
 				e.restartBackfill(next)
 			}

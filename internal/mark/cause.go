@@ -12,7 +12,8 @@ type Cause struct {
 	// KeyChanged means that the topics may keep records with outdated keys.
 	KeyChanged bool
 	// Rekeys means that the keys have other bytes or partitions, which no repair can move. It implies KeyChanged.
-	Rekeys bool
+	Rekeys      bool
+	OnlyRemoves bool // see [Mark.OnlyRemoves]
 	// Omits means that an operator has chosen not to publish the remaining rows.
 	Omits bool
 	// Truncates means that TRUNCATE TABLE has emptied the tables.

@@ -37,17 +37,18 @@ type Obstacle struct {
 	Remedy Remedy `json:"remedy,omitempty"`
 }
 
+const losesRecords = ", and a rebuild would lose records, so move the consumers to a new topic"
+
 // NeedsRebuild returns the obstacle of a topic whose records only a rebuild removes. An irreplaceable
 // topic has other records that no repair can restore.
 func NeedsRebuild(reason string, irreplaceable bool) Obstacle {
 	if irreplaceable {
-		return Obstacle{reason + ", and a rebuild would lose records, so move the consumers to a new topic", ByDismissal}
+		return Obstacle{reason + losesRecords, ByDismissal}
 	}
 	return Obstacle{reason, ByRebuild}
 }
 
-// Remedy returns the way to end m. A snapshot of an outbox would repeat its events, and that of a signal
-// ignores an override.
+// Remedy returns the way to end m.
 func (m Mark) Remedy() Remedy {
 	switch {
 	case m.Unverifiable == UnknownDefinition:
@@ -56,10 +57,20 @@ func (m Mark) Remedy() Remedy {
 		return ByRepair
 	case m.Obstacle.Remedy != "" && (m.Unverifiable == "" || m.Unverifiable == m.Obstacle.Reason):
 		return m.Obstacle.Remedy
-	case m.SnapshotRepairs() && m.Dropped.IsZero() && !slices.Contains([]string{Outbox, NoStream, Overridden}, m.Unverifiable):
+	case m.SnapshotRepairs() && m.allowsSnapshot():
 		return BySnapshot
 	}
 	return ByDismissal
+}
+
+// allowsSnapshot is false for an outbox, whose events a snapshot would repeat, and for an override, which
+// that of a signal ignores.
+func (m Mark) allowsSnapshot() bool {
+	return m.Dropped.IsZero() && !slices.Contains([]string{Outbox, NoStream, Overridden}, m.Unverifiable)
+}
+
+func (m Mark) snapshotCommand(connector string) string {
+	return message.SnapshotCommand(connector, m.Unverifiable == Keyless || m.Unverifiable == Unordered, m.Output.Table.String())
 }
 
 // Refusal returns the reason why the remedy is not ByRepair.
@@ -74,7 +85,7 @@ func (m Mark) FixCommand(connector string) string {
 	case ByDeletes:
 		return "cdcd verify " + name + " " + message.ShellWord(table) + " --marked --repair --delete-extra"
 	case BySnapshot:
-		return message.SnapshotCommand(connector, m.Unverifiable == Keyless || m.Unverifiable == Unordered, table)
+		return m.snapshotCommand(connector)
 	case ByDismissal:
 	}
 	command := "cdcd marks dismiss " + name + " --table " + message.ShellWord(table)
@@ -100,9 +111,14 @@ func (m Mark) Steps(connector string) []Step {
 		return []Step{
 			{"Pause the connector, and let the consumers finish the topic", control("pause")},
 			{Text: "Delete topic " + cmp.Or(m.Topic, "of "+m.Output.String()) + " and the consumers' state"},
-			{"Resume the connector, and wait until it reports the deletion", control("resume")},
+			{"Resume the connector, and wait until cdcd marks list shows the deletion", control("resume")},
 		}
-	case ByRepair, ByDeletes, BySnapshot, ByDismissal:
+	case ByDismissal:
+		// A keyless topic would get every row twice.
+		if m.MayLackRows() && !m.KeyChanged && m.Obstacle.Remedy == "" && m.allowsSnapshot() && m.Unverifiable != Keyless && m.Output.Contract == "" {
+			return []Step{{"Publish its rows again, which deletes no keys", m.snapshotCommand(connector)}}
+		}
+	case ByRepair, ByDeletes, BySnapshot:
 	}
 	return nil
 }

@@ -16,9 +16,10 @@ import (
 const (
 	unprovenNote = "unproven" // the topic may have records from a history that the server lacks
 	omittedNote  = "omitted"  // an operator has cancelled a snapshot, or dismissed a mark of missing rows
+	movedNote    = "moved"    // an operator has dismissed a cascade that may have changed record keys
 )
 
-func guardKinds() []string { return []string{unprovenNote, omittedNote} }
+func guardKinds() []string { return []string{unprovenNote, omittedNote, movedNote} }
 
 // allOutputs sorts after the names of single outputs, so [Update.Split] deletes such a guard last.
 const allOutputs = "/all"
@@ -39,7 +40,7 @@ func (u Update) WithoutGuards() Update {
 	u.Topics = maps.Clone(u.Topics)
 	maps.DeleteFunc(u.Topics, func(name, value string) bool {
 		isKind := func(kind string) bool { return strings.HasPrefix(name, notePrefix+kind) }
-		return slices.ContainsFunc([]string{VerifyNote, unprovenNote, historyStartNote}, isKind) || isKind(omittedNote) && value == ""
+		return slices.ContainsFunc([]string{VerifyNote, unprovenNote, historyStartNote}, isKind) || (isKind(omittedNote) || isKind(movedNote)) && value == ""
 	})
 	return u
 }
@@ -120,6 +121,14 @@ func (r *Recorder) Trust(o Output, through Serial) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.liftGuard(unprovenNote, o, through)
+	r.liftGuard(movedNote, o, through)
+}
+
+// Moved reports whether an operator has dismissed a mark with [Mark.MayMoveKeys] that Trust has not covered.
+func (r *Recorder) Moved(o Output) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.readGuard(movedNote, o) > 0
 }
 
 // Omitted returns the serial of the newest mark whose missing rows an operator has accepted, or 0.

@@ -82,6 +82,8 @@ type Mark struct {
 
 	KeyChanged bool `json:"keyChanged,omitempty"` // some cause may have changed the record keys
 	Truncated  bool `json:"truncated,omitempty"`  // the newest cause is TRUNCATE TABLE
+	// OnlyRemoves means that no cause of a [Cascade] mark has updated rows. Storing it needs level 5.
+	OnlyRemoves bool `json:"onlyRemoves,omitempty"`
 	// Unverifiable explains why cdcd verify cannot repair the output, or is "".
 	Unverifiable string `json:"unverifiable,omitempty"`
 	// Obstacle explains why an ordinary repair cannot end the mark, although the output may be verifiable.
@@ -118,11 +120,15 @@ func (m Mark) MayLackRows() bool {
 	return m.KeyChanged || !slices.Contains([]Reason{Values, Removed, Cascade, Verify}, m.Reason)
 }
 
+// MayMoveKeys reports whether m is a cascade that has changed record keys, if a foreign key is part of them.
+func (m Mark) MayMoveKeys() bool { return m.Reason == Cascade && !m.OnlyRemoves }
+
 // merge returns the mark that covers the causes of both m and other. m wins if their serials are equal.
 func (m Mark) merge(other Mark) Mark {
 	if other.Serial > m.Serial {
 		m, other = other, m
 	}
 	m.KeyChanged, m.Schema = m.KeyChanged || other.KeyChanged, min(m.Schema, other.Schema)
+	m.OnlyRemoves = m.OnlyRemoves && other.OnlyRemoves
 	return m
 }

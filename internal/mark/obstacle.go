@@ -22,6 +22,10 @@ type Traits struct {
 // SharedKeys and a topic are the reason why no repair writes to a topic whose keys do not identify their table.
 const SharedKeys = "other tables also write to topic "
 
+// ExcludedSources is the reason why no repair writes if the server has transactions that the stream omits.
+const ExcludedSources = "a repair would publish the changes that gtid.source.includes or gtid.source.excludes omits; " +
+	"if those sources no longer write, set gtid.source.filter.dml.events=false"
+
 // topicUse describes the outputs that write to one topic.
 type topicUse struct {
 	outputs   []Output
@@ -31,16 +35,20 @@ type topicUse struct {
 // findObstacle returns the obstacle of a mark whose other fields describe t. A result of a verification
 // has precedence. The caller holds r.mu.
 func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle {
+	_, removed := r.set.marks[Key{m.Output, Removed}]
 	switch {
-	case m.Unverifiable != "" && traits.CanDelete && m.Reason == Removed:
+	case m.Unverifiable != "" && traits.CanDelete && (m.Reason == Removed || m.Reason == Verify && removed):
 		return Obstacle{m.Unverifiable, ByDeletes}
 	case m.Unverifiable != "": // DDL may be about to make the output verifiable
 		return m.Obstacle
 	}
 	use := r.findUse(r.cfg.Scope.Topic(t, m.Output))
+	reason, wasIrreplaceable := strings.CutSuffix(m.Obstacle.Reason, losesRecords)
 	switch shared := len(use.outputs) > 1; {
-	case m.Obstacle.Remedy == ByRebuild:
-		return clipObstacle(NeedsRebuild(m.Obstacle.Reason, shared || traits.RetainsKeys))
+	case m.Obstacle.Remedy == ByRebuild || wasIrreplaceable:
+		return clipObstacle(NeedsRebuild(reason, shared || traits.RetainsKeys))
+	case r.omitsSources: // a snapshot would publish those changes too
+		return Obstacle{ExcludedSources, ByDismissal}
 	case m.Obstacle != Obstacle{} && !strings.HasPrefix(m.Obstacle.Reason, SharedKeys):
 		return m.Obstacle
 	case traits.Unmappable != "" && m.Reason == Values && m.SnapshotRepairs():
@@ -49,6 +57,16 @@ func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle
 		return Obstacle{Reason: Clip(SharedKeys + m.Topic)}
 	}
 	return Obstacle{}
+}
+
+// dependsOnConfiguration reports whether an edit of the connector can remove o.
+func (o Obstacle) dependsOnConfiguration() bool { return o.Remedy == "" || o.Reason == ExcludedSources }
+
+// SetOmitsSources states whether [ExcludedSources] applies, from the next SetTables on.
+func (r *Recorder) SetOmitsSources(omits bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.omitsSources = omits
 }
 
 func clipObstacle(o Obstacle) Obstacle { return Obstacle{Clip(o.Reason), o.Remedy} }
@@ -88,8 +106,6 @@ func (r *Recorder) SetObstacles(o Output, through Serial, found map[Reason]Obsta
 		}
 		m := old
 		m.Obstacle = clipObstacle(found[reason])
-		if m = r.describe(m); m != old {
-			r.put(m, true)
-		}
+		r.refresh(m)
 	}
 }

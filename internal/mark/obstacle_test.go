@@ -19,7 +19,7 @@ func (r routes) Traits(t *schema.Table, _ Output) Traits  { return r[t.ID.Name].
 func (r routes) Topic(t *schema.Table, _ Output) string   { return r[t.ID.Name].topic }
 
 func (r routes) newRecorder(finalized bool) *Recorder {
-	recorder := NewRecorder(Config{Scope: r, Logger: zap.NewNop(), Position: func() string { return "" }, StoresObstacles: func() bool { return finalized }})
+	recorder := NewRecorder(Config{Scope: r, Logger: zap.NewNop(), Position: func() string { return "" }, HasLevel5: func() bool { return finalized }})
 	var tables []*schema.Table
 	for name := range r {
 		tables = append(tables, &schema.Table{ID: tableID(name)})

@@ -29,8 +29,8 @@ type Config struct {
 	Logger   *zap.Logger
 	Position func() string // returns the connector's position
 	Commit   func()        // makes an idle connector commit soon
-	// StoresObstacles reports whether the cluster's level allows [Mark.Obstacle]. It may be nil.
-	StoresObstacles func() bool
+	// HasLevel5 reports whether the cluster's level allows [Mark.Obstacle] and [Mark.OnlyRemoves]. It may be nil.
+	HasLevel5 func() bool
 }
 
 // Recorder sets and clears the marks of a running connector. It is safe for concurrent use. The methods
@@ -44,6 +44,8 @@ type Recorder struct {
 	repeated map[Key]bool                // the marks that had a cause since the last checkpoint
 	reads    map[schema.ID]int           // the zero ID counts the checkpoints
 	uses     map[string]*topicUse        // by topic; nil after a change of the tables
+
+	omitsSources bool // see SetOmitsSources
 }
 
 // NewRecorder returns a recorder without marks.
@@ -65,7 +67,10 @@ func (r *Recorder) Add(c Cause, text string) {
 	if c.Position == "" {
 		c.Position = r.cfg.Position()
 	}
-	m := Mark{Key: Key{Reason: c.Reason}, Cause: Clip(text), Position: Clip(c.Position), Time: time.Now().UTC(), KeyChanged: c.KeyChanged || c.Rekeys, Truncated: c.Truncates}
+	m := Mark{
+		Key: Key{Reason: c.Reason}, Cause: Clip(text), Position: Clip(c.Position), Time: time.Now().UTC(),
+		KeyChanged: c.KeyChanged || c.Rekeys, Truncated: c.Truncates, OnlyRemoves: c.OnlyRemoves,
+	}
 	if c.Rekeys {
 		m.Obstacle = NeedsRebuild("the record keys have changed", false)
 	}
@@ -120,13 +125,13 @@ func (r *Recorder) Move(from, to Output) {
 // Repeat is like Add for a recurring cause with only Outputs. It allocates nothing, and keeps the older
 // position, if each mark has a cause since the last checkpoint that is about to be written.
 func (r *Recorder) Repeat(c Cause, text string, position func() string) {
-	if r == nil {
+	if r == nil || len(c.Outputs) == 0 {
 		return
 	}
 	r.mu.Lock()
 	due := slices.ContainsFunc(c.Outputs, func(o Output) bool {
 		m, pending := r.puts[Key{o, c.Reason}]
-		return !pending || !r.repeated[m.Key] || m.Snapshot != "" || c.KeyChanged && !m.KeyChanged
+		return !pending || !r.repeated[m.Key] || m.Snapshot != "" || m.OnlyRemoves && !c.OnlyRemoves
 	})
 	r.mu.Unlock()
 	if c.Recurs = true; due {
@@ -141,7 +146,7 @@ func (r *Recorder) mark(marked []Output, m Mark, recurs bool) []Output {
 		m.Cause = HidingEdit
 	}
 	m.Unverifiable, m.Obstacle = cmp.Or(m.Unverifiable, old.Unverifiable), cmp.Or(m.Obstacle, old.Obstacle)
-	if recurs && known && r.repeated[m.Key] && old.Snapshot == "" && (old.KeyChanged || !m.KeyChanged) {
+	if recurs && known && r.repeated[m.Key] && old.Snapshot == "" && (m.OnlyRemoves || !old.OnlyRemoves) {
 		m.Topic, m.Dropped = old.Topic, old.Dropped
 		r.put(m, false)
 		return marked
@@ -207,8 +212,8 @@ func (r *Recorder) describe(m Mark) Mark {
 		}
 		m.Obstacle = r.findObstacle(m, t, traits)
 	}
-	if m.Output.IsAll() || r.cfg.StoresObstacles == nil || !r.cfg.StoresObstacles() {
-		m.Obstacle = Obstacle{}
+	if m.Output.IsAll() || r.cfg.HasLevel5 == nil || !r.cfg.HasLevel5() {
+		m.Obstacle, m.OnlyRemoves = Obstacle{}, false
 	}
 	return m
 }
@@ -233,9 +238,13 @@ func (r *Recorder) SetTables(tables []*schema.Table, dropped map[schema.ID]schem
 		if m.Output.IsAll() {
 			r.markTables(nil, m, listSince(m.Schema))
 			r.remove(m.Key)
-		} else {
-			r.refresh(m.Key)
+			continue
 		}
+		m = r.set.marks[m.Key]
+		if m.Obstacle.dependsOnConfiguration() {
+			m.Obstacle = Obstacle{}
+		}
+		r.refresh(m)
 	}
 	r.expire()
 }
@@ -269,7 +278,7 @@ func (r *Recorder) SetTable(id schema.ID, t *schema.Table) (before *schema.Table
 	}
 	before, r.tables[id], r.uses = r.tables[id], t, nil
 	for _, m := range r.marksOf(id) {
-		r.refresh(m.Key)
+		r.refresh(m)
 	}
 	return before
 }
@@ -318,13 +327,14 @@ func (r *Recorder) Load(ctx context.Context) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, m := range r.set.List() {
-		r.refresh(m.Key)
+		r.refresh(m)
 	}
 	return nil
 }
 
-func (r *Recorder) refresh(key Key) {
-	if m := r.describe(r.set.marks[key]); m != r.set.marks[key] {
+// refresh describes a mark again.
+func (r *Recorder) refresh(m Mark) {
+	if m = r.describe(m); m != r.set.marks[m.Key] {
 		r.put(m, true)
 	}
 }

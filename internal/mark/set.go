@@ -131,8 +131,12 @@ const Dismissal = "dismissal"
 func (s *Set) Remove(selected Selector, by string) Update {
 	u := Update{Delete: s.Select(selected), Topics: map[string]string{}}
 	for _, d := range u.Delete {
-		if m := s.marks[d.Key]; by == Dismissal && m.MayLackRows() {
-			name, value := encodeGuard(omittedNote, m.Output, m)
+		m, kind := s.marks[d.Key], omittedNote
+		if m.MayMoveKeys() {
+			kind = movedNote
+		}
+		if by == Dismissal && (m.MayLackRows() || m.MayMoveKeys()) {
+			name, value := encodeGuard(kind, m.Output, m)
 			u.Topics[name] = value
 		}
 	}

@@ -69,6 +69,11 @@ func (s Set) Select(match func(source string) bool) Set {
 	return Set{*selected, omit(s.maria, func(g gtid.MariaDB) bool { return !match(g.Source()) })}
 }
 
+// HasOther reports whether Select would omit a GTID.
+func (s Set) HasOther(match func(source string) bool) bool {
+	return match != nil && !s.Select(func(source string) bool { return !match(source) }).Empty()
+}
+
 // AfterFailover adapts the GTIDs that were read to a server, which need not have the sources that are
 // not required. binlog.GTIDsAfterFailover describes the result.
 func (s Set) AfterFailover(executed, purged Set, required func(source string) bool) Set {

@@ -48,6 +48,7 @@ type topicState struct {
 	LastKeyless      Location
 	Truncates        map[int32]truncate // the last one of each partition
 	Writers          writers
+	OtherTables      bool // see [decide.Topic]
 }
 
 // truncate describes a truncate record.
@@ -234,6 +235,7 @@ func (s *topicState) addRecord(r *record, out *scanWriter) error {
 		s.LastKeyless = r.Location
 	}
 	s.Records++
+	s.OtherTables = s.OtherTables || r.kind == compare.Foreign
 	s.Writers.add(r.Partition, r.raw.ProducerID, r.raw.Timestamp)
 	return nil
 }

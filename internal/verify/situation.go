@@ -105,7 +105,7 @@ func (r *outputRun) loadCascades(ctx context.Context) error {
 			r.facts.cascaded = append(r.facts.cascaded, c.Name)
 		}
 		toKey = toKey || slices.ContainsFunc(r.output.Key, func(f rows.KeyField) bool { return f.Column == i }) &&
-			slices.ContainsFunc(keys, func(k schema.ForeignKey) bool { return k.OnUpdate == "CASCADE" && isChild(k) })
+			slices.ContainsFunc(keys, func(k schema.ForeignKey) bool { return (k.OnUpdate != "" || k.OnDelete == "SET NULL") && isChild(k) })
 	}
 	r.result.situation.Topic.CascadesToKey = toKey
 	return err
@@ -119,11 +119,11 @@ func (r *outputRun) decideRepair(ctx context.Context) (err error) {
 	s.Request = decide.Request{All: !r.Marked, Marked: r.Marked, DeleteExtra: r.DeleteExtra}
 	t.Name, t.LiveKeys, t.HiddenKey = o.Topic, r.scanned.LiveKeys, r.topic.comparer.HiddenKeyColumn()
 	t.Refusal, t.CanDelete, t.KeysOnly, t.Irreplaceable = o.RepairRefusal, o.CanDelete, o.Refusal != "", o.RetainsKeys || o.IsShared()
+	t.OtherTables = r.scanned.Topic.OtherTables
 	if result.intended, err = r.hasExcludedSources(ctx); err != nil {
 		return err
 	} else if result.intended {
-		t.Refusal = cmp.Or(t.Refusal, "a repair would publish the changes that gtid.source.includes or gtid.source.excludes omits; "+
-			"if those sources no longer write, set gtid.source.filter.dml.events=false")
+		t.Refusal = cmp.Or(t.Refusal, mark.ExcludedSources)
 	}
 	for _, m := range r.checkpoint.marks[r.id()] { // the comparison itself cannot detect another connector in the topic
 		result.listedRefusal = cmp.Or(result.listedRefusal, m.Unverifiable)
@@ -147,12 +147,11 @@ func (r *outputRun) decideRepair(ctx context.Context) (err error) {
 
 // hasExcludedSources reports whether the server has executed transactions whose rows the stream omits.
 func (r *outputRun) hasExcludedSources(ctx context.Context) (bool, error) {
-	isPublished := r.Config.Sources.Published()
-	if isPublished == nil {
+	if r.Config.Sources.Published() == nil {
 		return false, nil
 	}
 	logged, err := r.db.LoggedGTIDs(ctx)
-	return !logged.Select(func(source string) bool { return !isPublished(source) }).Empty(), wrapTableError(err)
+	return logged.HasOther(r.Config.Sources.Published()), wrapTableError(err)
 }
 
 func (r *outputRun) addGuards(ctx context.Context) error {

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"cdcd/binlog"
-	"cdcd/internal/mark"
 	"cdcd/schema"
 )
 
@@ -152,12 +151,11 @@ func (w *Watch) observe(id schema.ID, p *binlog.Parent, deleted bool, changed []
 	}
 }
 
-// mark adds a cascade that may have followed an update, and so changed keys.
-func (w *Watch) mark(c binlog.Cascade) { w.addCause(c, true) }
-
-func (w *Watch) addCause(c binlog.Cascade, keyChanged bool) {
-	if c.Outputs != nil {
-		w.cfg.Marks.Add(mark.Cause{Reason: mark.Cascade, Outputs: c.Outputs, KeyChanged: keyChanged, Recurs: true}, c.Text)
+func (w *Watch) mark(c binlog.Cascade) {
+	for _, cause := range c.Causes() {
+		if cause.Outputs != nil {
+			w.cfg.Marks.Add(cause, c.Text)
+		}
 	}
 }
 
@@ -191,7 +189,7 @@ func (w *Watch) checkChanges(id schema.ID, c changes) {
 	text := "a change in " + id.String() + mayHaveCascaded
 	w.mark(w.newCascade(w.findDamaged(false, updated...), text))
 	if c.Deleted {
-		w.addCause(w.newCascade(w.findDamaged(true, w.graph[id]...), text), false)
+		w.mark(w.newDelete(id, nil, text))
 	}
 }
 

@@ -156,6 +156,19 @@ func (w *Watch) newCascade(tables []schema.ID, text string) binlog.Cascade {
 	return c
 }
 
+// newDelete returns the effect of a delete in a parent, which may also change some other tables in any way.
+func (w *Watch) newDelete(parent schema.ID, others []schema.ID, text string) binlog.Cascade {
+	w.graph.walk(true, w.graph[parent], func(child schema.ID, removes bool) {
+		if !removes {
+			others = append(others, child)
+		}
+	})
+	c := w.newCascade(others, text)
+	removed := slices.DeleteFunc(w.findDamaged(true, w.graph[parent]...), func(id schema.ID) bool { return slices.Contains(others, id) })
+	c.Removed = w.newCascade(removed, "").Outputs
+	return c
+}
+
 // Unarchived implements [binlog.Cascades].
 func (w *Watch) Unarchived() *binlog.Cascade {
 	w.lockAfterRead()
@@ -242,7 +255,8 @@ func (w *Watch) newParent(id schema.ID, t *schema.Table) *binlog.Parent {
 			p.Updates = append(p.Updates, c)
 		}
 	}
-	deleted, hint := w.findDamaged(true, w.graph[id]...), ""
+	var doubtful []schema.ID
+	hint := ""
 	if w.unreadable[id] {
 		hint = adviseGrant(id)
 	}
@@ -254,11 +268,11 @@ func (w *Watch) newParent(id schema.ID, t *schema.Table) *binlog.Parent {
 	for hidden := range w.unreadable { // it may refer to the primary key of any table but its descendants
 		own, below := w.findOwn(hidden), w.graph.findReachable(hidden)
 		if (own != nil || hidden != id && len(below) > 0) && !slices.Contains(below, id) {
-			deleted, hint = slices.Concat(deleted, own, w.findDamagedBelow(hidden)), adviseGrant(hidden)
+			doubtful, hint = slices.Concat(doubtful, own, w.findDamagedBelow(hidden)), adviseGrant(hidden)
 			addUpdate(append(own, w.findDamaged(false, w.graph[hidden]...)...), new(edge).findReferenced(t), hint)
 		}
 	}
-	p.Delete = w.newCascade(deleted, "a delete in "+text+hint)
+	p.Delete = w.newDelete(id, doubtful, "a delete in "+text+hint)
 	w.addObserver(id, p)
 	return p
 }
@@ -269,7 +283,7 @@ func (w *Watch) addObserver(id schema.ID, p *binlog.Parent) {
 	if t != nil && w.cfg.Server.Flavor == event.MariaDB {
 		if period, ok := t.RowTimes(); ok { // a system-versioned table logs a delete as an update of its row end
 			rowEnd = period[1]
-			p.Updates = append(p.Updates, binlog.Cascade{Outputs: p.Delete.Outputs, Text: p.Delete.Text, Columns: period[1:]})
+			p.Updates = append(p.Updates, binlog.Cascade{Outputs: p.Delete.Outputs, Removed: p.Delete.Removed, Text: p.Delete.Text, Columns: period[1:]})
 		}
 	}
 	if len(w.pending) > 0 {

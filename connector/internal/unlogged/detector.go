@@ -58,6 +58,8 @@ type Config struct {
 	IsVisible func(schema.ID) bool
 	// IsBackfilled reports whether the current statement starts the backfill of an output.
 	IsBackfilled func(mark.Output) bool
+	// Rekeys reports whether a renamed table keeps its change topic, but gets other record keys.
+	Rekeys func(before, after *schema.Table) bool
 }
 
 // Detector applies the DDL of one stream. After a restart it knows less, and may report more.

@@ -41,6 +41,7 @@ func detect(t *testing.T, flavor schema.Flavor, mode uint64, setup, statements s
 	marks := mark.NewRecorder(mark.Config{Scope: scope.New(&cfg), Logger: zap.NewNop()})
 	marks.Put(mark.Mark{Key: mark.Key{Output: mark.Output{Table: schema.ID{Database: "d", Name: "t"}, Contract: "c"}, Reason: mark.Skipped}})
 	d := NewDetector(Config{
+		Rekeys:    func(_, _ *schema.Table) bool { return false },
 		Connector: &cfg, Tracker: tracker, Records: records, IsVisible: func(id schema.ID) bool { return id.Name != "invisible" },
 		IsBackfilled: func(o mark.Output) bool { return o.Table.Name == "backfilled" }, Marks: marks,
 	})

@@ -48,16 +48,22 @@ func (s *statement) checkNewName(r schema.Rename, follows func(mark.Output) bool
 	if s.isEmpty(r.From) {
 		return
 	}
-	s.add(Finding{
+	before, after := s.before[r.From], s.cfg.Tracker.Table(r.To)
+	rekeys := before != nil && after != nil && s.cfg.Rekeys(before, after)
+	f := Finding{
 		UnloggedChange: schema.UnloggedChange{Table: r.To, Operation: renameTable, Adds: true}, From: r.From,
-		Causes: s.findCause(mark.Incomplete, r.To, func(o mark.Output) bool { return follows(o) || s.cfg.IsBackfilled(o) }),
-	})
+		Causes: s.findCause(mark.Incomplete, r.To, func(o mark.Output) bool { return follows(o) || s.cfg.IsBackfilled(o) || rekeys && o.Contract == "" }),
+	}
+	if rekeys {
+		f.Causes = append(f.Causes, mark.Cause{Reason: mark.Incomplete, Outputs: []mark.Output{{Table: r.To}}, Rekeys: true})
+	}
+	s.add(f)
 	for _, c := range s.cfg.Connector.Format.Contracts {
 		if o := (mark.Output{Table: r.To, Contract: c.Topic}); follows(o) {
 			s.cfg.Marks.Move(mark.Output{Table: r.From, Contract: c.Topic}, o)
 		}
 	}
-	if a := s.newAlteration(s.before[r.From], s.cfg.Tracker.Table(r.To)); a != nil || !s.parsed { // ALTER TABLE may have more clauses
+	if a := s.newAlteration(before, after); a != nil || !s.parsed { // ALTER TABLE may have more clauses
 		s.addValues(alterTable, r.To, a, func(o mark.Output) bool { return !follows(o) })
 		s.checkDiscarded(r.To, a)
 	}

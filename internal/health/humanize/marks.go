@@ -27,6 +27,9 @@ func Fix(m status.Mark) []mark.Step {
 	refusal := "cdcd verify cannot repair it (" + m.Refusal() + ")"
 	var text string
 	switch remedy := m.Remedy(); {
+	case len(m.Steps) > 0 && remedy == mark.ByDismissal:
+		first := m.Steps[0]
+		return []mark.Step{{Text: refusal + ". " + first.Text + ":", Command: first.Command}, {Text: "Then check its consumers, and dismiss the mark:", Command: m.Fix}}
 	case len(m.Steps) > 0:
 		steps := []mark.Step{{Text: refusal + " until you follow these steps:"}}
 		for i, s := range append(slices.Clip(m.Steps), mark.Step{Text: "Repair it", Command: m.Fix}) {

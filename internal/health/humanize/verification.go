@@ -36,7 +36,7 @@ func VerificationNotes(v status.Verification) (lines []string) {
 		lines = append(lines, "Not compared: "+Plural(int(v.Absent), "row")+" without a record, which may have expired or been omitted.")
 	}
 	if v.Retained > 0 {
-		lines = append(lines, "Retained: "+Plural(int(v.Retained), "key")+" without a row, because of cdcd.repair.exclude.list or a filter.")
+		lines = append(lines, "Retained: "+Plural(int(v.Retained), "key")+" whose row is gone or filtered out, because of cdcd.repair.exclude.list or a filter.")
 	}
 	return lines
 }

@@ -90,6 +90,9 @@ func (s *Situation) plan() (d Decision) {
 			explained |= SetOf(Truncated)
 		}
 		d.Limited = (Deletes | Adds | Overwrites) &^ Absent &^ explained
+		if s.Guards.Approval.Absent { // there may be more than were shown
+			d.Limited |= Absent
+		}
 	}
 	d.Plan = repair.Plan{
 		Deletes: s.count(d.Selected & Deletes), Adds: s.count(d.Selected & Adds), Overwrites: s.count(d.Selected & (Overwrites | SetOf(Revealing))),
@@ -101,7 +104,10 @@ func (s *Situation) plan() (d Decision) {
 func (s *Situation) deletesDespiteRefusal() bool { return s.Request.DeleteExtra && s.Topic.CanDelete }
 
 // deletesMovedKeys reports whether a repair would delete keys whose rows may now have other ones.
-func (s *Situation) deletesMovedKeys() bool { return s.count(Deletes) > 0 && s.hasMark(s.movesKeys) }
+func (s *Situation) deletesMovedKeys() bool {
+	dismissed := s.Guards != nil && s.Guards.Moved && s.Topic.CascadesToKey
+	return s.count(Deletes) > 0 && (dismissed || s.hasMark(s.movesKeys))
+}
 
 // A refusal returns the reason why nothing may be written, or "".
 type refusal func(*Situation, *Decision) (string, Remedy)
@@ -120,7 +126,10 @@ func refuseByConfiguration(s *Situation, _ *Decision) (string, Remedy) {
 // refuseNewKeys prevents new keys beside old ones that the repair cannot delete.
 func refuseNewKeys(s *Situation, d *Decision) (string, Remedy) {
 	old := s.Found.Sum(SetOf(FormerKey, Keyless, Stranded, Duplicate)) + s.Unaddressable.Sum(Deletes)
-	if old > 0 && s.hasMark(changesKeyFormat) || d.Plan.Adds > 0 && (s.Found[FormerKey] > 0 || s.Unaddressable.Sum(Deletes) > 0 && s.hasMark(s.movesKeys)) {
+	changed := old > 0 && s.hasMark(func(m mark.Mark) bool { return m.KeyChanged })
+	moved := s.Unaddressable.Sum(Deletes) > 0 && s.hasMark(s.movesKeys)
+	renamed := s.Topic.OtherTables && s.hasMark(func(m mark.Mark) bool { return m.KeyChanged && m.Reason == mark.Incomplete })
+	if changed || d.Plan.Adds > 0 && (s.Found[FormerKey] > 0 || moved || renamed) {
 		return "the record keys have changed, and no repair can replace the records of the old keys", Rebuild
 	}
 	return "", Inspect
@@ -197,9 +206,10 @@ func waitForOrigin(s *Situation, d *Decision) string {
 	return ""
 }
 
-// countUnapproved returns the keys in a set of classes that count toward a limit.
+// countUnapproved returns the keys in a set of classes that count toward a limit. approved includes the
+// keys that a cause explains.
 func (s *Situation) countUnapproved(d *Decision, set Set, approved int64) int64 {
-	return s.count(d.Selected&d.Limited&set) - approved
+	return min(s.count(d.Selected&d.Limited&set), s.count(d.Selected&set)-approved)
 }
 
 func waitForDeleteLimit(s *Situation, d *Decision) string {

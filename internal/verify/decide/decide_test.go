@@ -37,6 +37,10 @@ func rekeyed(reason mark.Reason) option {
 	return with(mark.Mark{Key: mark.Key{Reason: reason}, KeyChanged: true})
 }
 
+func removals() option {
+	return with(mark.Mark{Key: mark.Key{Reason: mark.Cascade}, OnlyRemoves: true})
+}
+
 func manual(r Request) option    { return func(s *Situation) { s.Guards, s.Request = nil, r } }
 func approved(a Approval) option { return func(s *Situation) { s.Guards.Approval = a } }
 func live(keys int64) option     { return func(s *Situation) { s.Topic.LiveKeys = keys } }
@@ -89,14 +93,18 @@ func TestDecide(t *testing.T) {
 	f("first key", "refuse 0 0 0", "keys have changed", Counts{Keyless: 5, Missing: 5}, rekeyed(mark.Values))
 	f("dismissed key change", "run 0 0 1", "", Counts{FormerKey: 5, Duplicate: 1, Different: 1})
 	f("converted keys", "run 5 5 0", "", Counts{Extra: 5, Missing: 5}, rekeyed(mark.Values))
-	f("old key is unaddressable", "refuse 0 0 0", "keys have changed", Counts{Extra: 1, Missing: 1}, unaddressable(Counts{Extra: 1}), rekeyed(mark.Cascade), inKey)
+	f("old key is unaddressable", "refuse 0 0 0", "keys have changed", Counts{Extra: 1, Missing: 1}, unaddressable(Counts{Extra: 1}), marked(mark.Cascade), inKey)
 	f("other unaddressable key", "run 1 1 0", "", Counts{Extra: 2, Missing: 1}, unaddressable(Counts{Extra: 1}), marked(mark.Skipped))
-	f("moved among expired", "wait 3 50 0", "moved", Counts{Extra: 3, Expired: 50}, rekeyed(mark.Cascade), inKey)
-	f("moved among omitted, approved", "run 3 500 0", "", Counts{Extra: 3, Omitted: 500}, rekeyed(mark.Cascade), inKey, approved(Approval{Deletes: 3, Absent: true}))
-	f("moved among omitted, by name", "refuse 0 0 0", "only delete", Counts{Extra: 3, Omitted: 50}, rekeyed(mark.Cascade), inKey, byName)
-	f("moved among omitted, by marks", "run 3 50 0", "", Counts{Extra: 3, Omitted: 50}, rekeyed(mark.Cascade), inKey, byMarks)
-	f("deleted among omitted", "run 3 0 0", "", Counts{Extra: 3, Omitted: 50}, marked(mark.Cascade), inKey)
-	f("updated outside the key", "run 3 0 0", "", Counts{Extra: 3, Omitted: 50}, rekeyed(mark.Cascade))
+	f("moved among expired", "wait 3 50 0", "moved", Counts{Extra: 3, Expired: 50}, marked(mark.Cascade), inKey)
+	f("moved among omitted, approved", "run 3 500 0", "", Counts{Extra: 3, Omitted: 500}, marked(mark.Cascade), inKey, approved(Approval{Deletes: 3, Writes: 500, Absent: true}))
+	f("moved among omitted, by name", "refuse 0 0 0", "only delete", Counts{Extra: 3, Omitted: 50}, marked(mark.Cascade), inKey, byName)
+	f("moved among omitted, by marks", "run 3 50 0", "", Counts{Extra: 3, Omitted: 50}, marked(mark.Cascade), inKey, byMarks)
+	f("more omitted than approved", "wait 3 500 0", "max.writes", Counts{Extra: 3, Omitted: 500}, marked(mark.Cascade), inKey, approved(Approval{Deletes: 3, Writes: 3, Absent: true}))
+	f("unexplained beside approved", "wait 0 500 500", "max.writes", Counts{Missing: 500, Different: 500}, marked(mark.Values), approved(Approval{Writes: 500}))
+	f("moved and dismissed", "wait 3 50 0", "moved", Counts{Extra: 3, Omitted: 50}, inKey, func(s *Situation) { s.Guards.Moved = true })
+	f("renamed within a topic", "refuse 0 0 0", "keys have changed", Counts{Missing: 3}, rekeyed(mark.Incomplete), func(s *Situation) { s.Topic.OtherTables = true })
+	f("deleted among omitted", "run 3 0 0", "", Counts{Extra: 3, Omitted: 50}, removals(), inKey)
+	f("updated outside the key", "run 3 0 0", "", Counts{Extra: 3, Omitted: 50}, marked(mark.Cascade))
 
 	// The cause explains the writes.
 	for reason, want := range map[mark.Reason][3]string{
@@ -108,7 +116,7 @@ func TestDecide(t *testing.T) {
 		f(string(reason)+" adds", want[1]+" 0 101 0", "", Counts{Missing: 101}, marked(reason))
 		f(string(reason)+" foreign keys", want[2]+" 0 0 101", "", Counts{Cascaded: 101}, marked(reason))
 	}
-	f("cascaded keys", "run 50 500 0", "", Counts{Extra: 50, Missing: 500}, rekeyed(mark.Cascade), inKey)
+	f("cascaded keys", "run 50 500 0", "", Counts{Extra: 50, Missing: 500}, marked(mark.Cascade), inKey)
 	f("at the write limit", "run 0 40 60", "", Counts{Missing: 40, Different: 60})
 	f("earlier writes", "wait 0 0 41", "max.writes, which allows 100 unexplained writes in 24 hours, of which 60", Counts{Different: 41}, func(s *Situation) { s.Guards.RecentWrites = 60 })
 	f("approved writes", "run 0 0 600", "", Counts{Different: 600}, approved(Approval{Writes: 500}))
@@ -185,7 +193,7 @@ func TestKeeps_ClearsOnlyRefutedMarks(t *testing.T) {
 	f("retention", "[values removed cascade verify]", plain, Counts{Expired: 1})
 	f("no_data", "[values removed cascade verify]", plain, Counts{Omitted: 1})
 	f("no_data, new keys", "[]", newKeys, Counts{Omitted: 1}, inKey)
-	f("no_data, update outside the key", "[cascade]", newKeys, Counts{Omitted: 1})
+	f("no_data, foreign key in the key", "[values removed verify]", plain, Counts{Omitted: 1}, inKey)
 	f("filtered or retained", all, newKeys, Counts{Retained: 1, Released: 1})
 	f("anonymous tombstones", "[incomplete values verify]", plain, Counts{Unattributed: 1})
 	f("null key", "[incomplete values verify]", plain, Counts{Keyless: 1})
@@ -214,7 +222,8 @@ func TestKeeps_NamesRemedyThatWorks(t *testing.T) {
 	f("unmappable keys", mark.ByRebuild, Counts{Extra: 1}, unaddressable(Counts{Extra: 1}), marked(mark.Removed))
 	f("refused values", mark.BySnapshot, Counts{Outdated: 1}, marked(mark.Values), overridden)
 	f("refused deletes", mark.ByDeletes, Counts{Extra: 1, Omitted: 1}, marked(mark.Removed), overridden)
-	f("refused cascade", mark.ByDismissal, Counts{Extra: 1}, marked(mark.Cascade), overridden)
+	f("refused cascade", mark.ByDismissal, Counts{Extra: 1, Cascaded: 1}, marked(mark.Cascade), overridden)
+	f("refused cascade of deletes", mark.ByDeletes, Counts{Extra: 1}, marked(mark.Cascade), overridden)
 	f("hidden in retained keys", mark.ByDeletes, Counts{Retained: 1}, hiding, func(s *Situation) { s.Topic.HiddenRemoved, s.Topic.CanDelete = 1, true })
 	f("hidden in old deletes", mark.ByRebuild, Counts{StrandedDelete: 1}, hiding)
 }

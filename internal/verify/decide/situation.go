@@ -33,8 +33,10 @@ type Topic struct {
 	KeysOnly bool
 	// Irreplaceable means that a repair could not restore the topic after its deletion.
 	Irreplaceable bool
-	// CascadesToKey means that ON UPDATE CASCADE can change a column of the record key.
+	// CascadesToKey means that a foreign key can change a column of the record key.
 	CascadesToKey bool
+	// OtherTables means that the topic has records of other tables, or of a former name.
+	OtherTables bool
 	// Collides means that several rows have the same record key.
 	Collides bool
 
@@ -72,6 +74,7 @@ type Guards struct {
 	// A record may come from another database if it precedes one of these. The first applies to extra keys.
 	DoubtedKeys, DoubtedValues time.Time
 	Exclusive                  bool   // no other table is known to have had keys in the topic
+	Moved                      bool   // the result of [mark.Recorder.Moved]
 	Waiting                    string // the reason why an earlier repair still waits, or ""
 	Held                       bool   // that repair may run only with an approval
 	Approval                   Approval
@@ -96,20 +99,14 @@ func (s *Situation) hasMark(match func(mark.Mark) bool) bool {
 
 // movesKeys reports whether the cause of m can have given rows other keys.
 func (s *Situation) movesKeys(m mark.Mark) bool {
-	return m.KeyChanged && (m.Reason != mark.Cascade || s.Topic.CascadesToKey)
+	return m.KeyChanged || m.MayMoveKeys() && s.Topic.CascadesToKey
 }
 
 // MayStrandKeys reports whether [Stranded] rows must be counted for m. Each cause that can lose rows can
 // also hide a change of the keys.
-func MayStrandKeys(m mark.Mark) bool { return m.MayLackRows() && m.Reason != mark.Cascade }
+func MayStrandKeys(m mark.Mark) bool { return m.MayLackRows() }
 
-// changesKeyFormat reports whether the cause of m can have changed the fields, bytes or partitions of keys.
-func changesKeyFormat(m mark.Mark) bool { return m.KeyChanged && m.Reason != mark.Cascade }
-
-func (s *Situation) mayLackRows(m mark.Mark) bool {
-	m.KeyChanged = s.movesKeys(m)
-	return m.MayLackRows()
-}
+func (s *Situation) mayLackRows(m mark.Mark) bool { return m.MayLackRows() || s.movesKeys(m) }
 
 // mayKeepKeys reports whether the cause of m can leave a key without a row.
 func mayKeepKeys(m mark.Mark) bool { return !m.KeepsKeysValid() && m.Reason != mark.Verify }

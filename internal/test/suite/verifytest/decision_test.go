@@ -100,6 +100,57 @@ func TestAuto_OtherTenantChangesNothing(t *testing.T) {
 	r.wantRecords(r.name, "more_keys", 5)
 }
 
+// Each of these cascades leaves a record that only looks like one that needs no row.
+func TestAuto_CascadeKeepsLiveRows(t *testing.T) {
+	t.Parallel()
+	r := &recovery{fixture: newFixture(t, setup{version: mysqltest.MariaDB1011})}
+	r.createCounted(3, "parent")
+	const reference = "p INT, FOREIGN KEY (p) REFERENCES parent (id)"
+	r.exec("CREATE TABLE renamed (id INT PRIMARY KEY, "+reference+" ON DELETE SET NULL)", "CREATE TABLE nulled (id INT PRIMARY KEY, "+reference+" ON DELETE SET NULL)",
+		"CREATE TABLE dismissed (id INT, "+reference+" ON UPDATE CASCADE, PRIMARY KEY (p, id))",
+		"CREATE TABLE removed (id INT, "+reference+" ON UPDATE CASCADE ON DELETE CASCADE, PRIMARY KEY (p, id))",
+		"INSERT INTO removed VALUES (9, 2)", "INSERT INTO dismissed VALUES (9, 2)")
+	r.name = r.addConnector("a", map[string]string{"snapshot.mode": "no_data", "message.key.columns": r.db + ".nulled:p,id"})
+	r.start()
+	r.exec("INSERT INTO renamed VALUES (1, 1)", "INSERT INTO nulled VALUES (1, 1)", "INSERT INTO removed VALUES (1, 1)", "INSERT INTO dismissed VALUES (1, 3)",
+		"ALTER TABLE renamed RENAME COLUMN p TO owner", "DELETE FROM parent WHERE id = 1")
+	r.awaitCommit(r.name)
+	results := r.post(r.name, "", `{"repair":true}`)
+	wantVerdict(t, results["renamed"], repair.Repaired, 1)
+	wantVerdict(t, results["removed"], repair.Repaired, 1)
+	wantWait(t, results["nulled"], "may have moved", 1)
+
+	r.exec("UPDATE parent SET id = 4 WHERE id = 3")
+	r.awaitCommit(r.name)
+	r.mustRun("cdcd marks dismiss " + r.name + " --reason cascade --table " + r.db + ".dismissed")
+	wantWait(t, r.post(r.name, "", `{"repair":true}`)["dismissed"], "may have moved", 1)
+}
+
+func TestMarks_RenameWithinTopicAddsNoKeys(t *testing.T) {
+	t.Parallel()
+	r := &recovery{fixture: newFixture(t, setup{})}
+	r.createCounted(3, "t_1")
+	r.name = r.addConnector("a", map[string]string{
+		"cdcd.snapshot.new.tables": "true", "transforms": "r", "transforms.r.type": "io.debezium.transforms.ByLogicalTableRouter",
+		"transforms.r.topic.regex": `(.*)\.t_\d`, "transforms.r.topic.replacement": "$1.all",
+	})
+	r.start()
+	r.exec("RENAME TABLE t_1 TO t_2")
+	if m := r.AwaitMarks(r.name, "t_1 removed", "t_2 incomplete").Marks[1]; m.Remedy() != mark.ByRebuild {
+		t.Errorf("got %+v, want a rebuild", m)
+	}
+	r.command(r.name, "--marked", "--repair", "--yes").wait().wantOutput("the record keys have changed")
+	r.wantRecords(r.name, "all", 3)
+
+	r.mustRun("cdcd connectors pause " + r.name)
+	r.kafka.DeleteTopics(t, r.topic(r.name, "all"))
+	r.mustRun("cdcd connectors resume " + r.name)
+	r.AwaitMarks(r.name, "t_1 removed", "t_2 incomplete", "t_2 target", "t_2 verify")
+	r.command(r.name, "--marked", "--repair", "--yes").wait()
+	r.AwaitMarks(r.name, "t_1 removed")
+	r.wantRecords(r.name, "all", 3)
+}
+
 func TestMarks_DeleteExtraBehindFilter(t *testing.T) {
 	t.Parallel()
 	r := &recovery{fixture: newFixture(t, setup{})}
@@ -150,4 +201,8 @@ func TestRepair_KeepsExcludedSourceOut(t *testing.T) {
 	if m := f.AwaitMarks(name, "t values").Marks[0]; m.Remedy() != mark.ByDismissal {
 		t.Errorf("got the command %s, want a dismissal", m.Fix)
 	}
+	f.Kill()
+	f.Connector(name, f.properties(name, map[string]string{"gtid.source.excludes": source, "gtid.source.filter.dml.events": "false"}))
+	f.start()
+	f.Until(time.Minute, "the mark advises a repair", func() bool { return f.AwaitMarks(name, "t values").Marks[0].Remedy() == mark.ByRepair })
 }

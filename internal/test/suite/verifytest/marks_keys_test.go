@@ -66,7 +66,7 @@ func TestMarks_RebuildAfterKeysMoved(t *testing.T) {
 		t.Errorf("the topics have %d records, want 4", n)
 	}
 	for _, m := range r.AwaitMarks(r.name, append(marks, "extended verify")...).Marks {
-		if len(m.Steps) != 3 || !strings.Contains(m.Steps[1].Text, m.Topic) {
+		if len(m.Steps) != 3 || !strings.Contains(m.Steps[1].Text, r.topic(r.name, m.Output.Table.Name)) {
 			t.Fatalf("the mark lacks the steps of a rebuild: %+v", m)
 		}
 	}
