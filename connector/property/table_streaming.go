@@ -131,7 +131,7 @@ func repairRows() []Definition {
 		supported("cdcd.repair.max.writes", Text, repair.DefaultLimit).since(5).checked(checkRepairLimit).
 			doc("Like `cdcd.repair.max.deletes`, for the rows that automatic repairs may publish although no [mark](../guides/marks.md) explains their difference."),
 		supported("cdcd.repair.explained.deletes", Choice, "limit").withChoices("limit", "allow").since(5).
-			doc("`allow` exempts the keys that a `TRUNCATE TABLE` has removed from `cdcd.repair.max.deletes`, so that their deletes need no approval."),
+			doc("For the keys that `TRUNCATE TABLE` has removed: `limit` applies `cdcd.repair.max.deletes`, and `allow` deletes any number without approval."),
 		supported("cdcd.verify.interval.ms", Millis, "0").since(4).checked(checkVerifyInterval).
 			doc("[Verifies each topic](../guides/auto-repair.md#verify-on-a-schedule) once in this interval, from a second to a year; 0 disables the schedule."),
 		supported("cdcd.repair.exclude.list", Patterns, "").since(4).
