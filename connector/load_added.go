@@ -35,7 +35,7 @@ func (s *session) loadAddedDatabases(ctx context.Context, b *startPoint) error {
 		s.log.Warn("cannot read the tables of newly captured databases, so snapshots cannot find them; restart the connector once it has caught up", zap.Error(err))
 	}
 	if len(tables) > 0 {
-		if tables, err = b.putTables(tables); err != nil {
+		if tables, err = b.putTables(tables, ledger.Added); err != nil {
 			return err
 		}
 		return s.out.storeTables(ctx, tables) // the session may end before they are committed, so the next one checks again
@@ -113,9 +113,10 @@ func (s *session) loadBackfillTables(ctx context.Context) error {
 			missing[id] = true
 		}
 	}
+	arrival := ledger.Added
 	for _, m := range s.marks.List() {
-		if id := m.Output.Table; m.Unverifiable == mark.UnknownDefinition && s.at.tracker.Table(id) == nil && !s.backfill.Failed(id) {
-			missing[id] = true
+		if id := m.Output.Table; m.Unverifiable == mark.UnknownDefinition && s.at.tracker.Table(id) == nil && !s.backfill.Failed(id) && !missing[id] {
+			missing[id], arrival = true, ledger.Adopted // an unlogged rename may have given hidden data this name
 		}
 	}
 	if len(missing) == 0 {
@@ -148,7 +149,7 @@ func (s *session) loadBackfillTables(ctx context.Context) error {
 		}
 	}
 	s.queueIn(&s.at.state).Cancel(jobs.NoSuchTable, func(j jobs.Job) bool { return j.IsPendingBackfill() && missing[j.Table] && absent[j.Table] })
-	return s.storeBackfillTables(ctx, slices.DeleteFunc(loaded.Tables(), func(t *schema.Table) bool { return !missing[t.ID] }))
+	return s.storeBackfillTables(ctx, slices.DeleteFunc(loaded.Tables(), func(t *schema.Table) bool { return !missing[t.ID] }), arrival)
 }
 
 // loadBackfillTable reads one definition, and reports whether no such table exists. A permanent
@@ -172,8 +173,8 @@ func (s *session) loadBackfillTable(ctx context.Context, srv *source.Server, int
 	return false, nil
 }
 
-func (s *session) storeBackfillTables(ctx context.Context, tables []*schema.Table) error {
-	entries, err := s.at.putTables(tables)
+func (s *session) storeBackfillTables(ctx context.Context, tables []*schema.Table, arrival ledger.Arrival) error {
+	entries, err := s.at.putTables(tables, arrival)
 	if err != nil {
 		return err
 	}
@@ -190,11 +191,11 @@ func (s *session) storeBackfillTables(ctx context.Context, tables []*schema.Tabl
 }
 
 // putTables adds definitions from the server, and returns the entries to store.
-func (b *startPoint) putTables(tables []*schema.Table) ([]*schema.Table, error) {
+func (b *startPoint) putTables(tables []*schema.Table, arrival ledger.Arrival) ([]*schema.Table, error) {
 	for _, t := range tables {
 		b.tracker.Put(t)
 	}
-	if err := cmp.Or(b.ledger.Accept(tables, ledger.Added), b.ledger.Start(false)); err != nil {
+	if err := cmp.Or(b.ledger.Accept(tables, arrival), b.ledger.Start(false)); err != nil {
 		return nil, err
 	}
 	entries := slices.Concat(tables, b.ledger.TakeEntries())

@@ -35,6 +35,7 @@ func TestCases(t *testing.T) {
 		}{
 			{"temporary name", "", checkTemporaryName},
 			{"helper name without an original", "", checkHelperNames},
+			{"unlogged rename of a marked table", "", checkUnloggedRename},
 			{"same bytes as 0.4", released.V04, checkSameBytes},
 			{"before finalize", released.V04, checkBeforeFinalize},
 		} {
@@ -114,6 +115,17 @@ func checkTemporaryName(s shop) {
 		s.t.Errorf("the repair did not publish the column for every row:\n%s", records)
 	}
 	s.Until(15*time.Second, "the column is no longer reported", func() bool { return s.Metric(gauge) == 0 && !warns() })
+}
+
+// The first row marks the new name, so the next start reads its definition.
+func checkUnloggedRename(s shop) {
+	s.exec("CREATE TABLE t (id INT PRIMARY KEY, note TEXT, ssn TEXT)", "INSERT INTO t VALUES (1, 'first', 'SECRET')")
+	s.startConnector(properties{"column.exclude.list": s.db + `\.t\.ssn`})
+	s.exec("SET sql_log_bin = 0", "RENAME TABLE t TO u", "SET sql_log_bin = 1", "INSERT INTO u VALUES (2, 'second', 'SECRET')")
+	if failure := s.awaitEnd(s.db); !strings.Contains(failure, refusal) {
+		s.t.Errorf("got the failure %q, want %q", failure, refusal)
+	}
+	s.expectPublished("first")
 }
 
 func checkHelperNames(s shop) {
