@@ -81,7 +81,7 @@ func (c *Connector) barrier(ctx context.Context, r repair.BarrierRequest) (repai
 	}
 	response, err := c.inbox.Barrier(ctx, r, func() event.State { return c.Status().State })
 	if !r.Rows.IsAll() {
-		response.Rows = c.verifications.Completeness(r.Rows)
+		response.Rows, response.Moves = c.verifications.Completeness(r.Rows), c.marks.DismissedMoves(r.Rows)
 	}
 	if r.Receipt != "" {
 		response.Request = jobs.DescribeRequest(c.status.signals.Load(), r.Receipt)

@@ -442,6 +442,7 @@ components:
         reached: {type: boolean}
         checkpoint: {type: integer, description: Every later cause of a mark has a higher serial}
         rows: {type: string, enum: [complete, partial, declined], description: What the connector knows about the requested output's rows without a record (since 0.5)}
+        moves: {type: object, description: The dismissed causes that may have changed that output's keys (since 0.5), properties: {cascade: {type: boolean}, keys: {type: boolean}}}
         work_key: {type: string, description: Encrypts the work files of cdcd verify; returned with checkpoint}
         position: {type: object}
         request: {type: object, description: The progress for a receipt; its format may change between releases}

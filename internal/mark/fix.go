@@ -37,13 +37,11 @@ type Obstacle struct {
 	Remedy Remedy `json:"remedy,omitempty"`
 }
 
-const losesRecords = ", and a rebuild would lose records, so move the consumers to a new topic"
-
 // NeedsRebuild returns the obstacle of a topic whose records only a rebuild removes. An irreplaceable
 // topic has other records that no repair can restore.
 func NeedsRebuild(reason string, irreplaceable bool) Obstacle {
 	if irreplaceable {
-		return Obstacle{reason + losesRecords, ByDismissal}
+		return Obstacle{reason + ", and a rebuild would lose records, so move the consumers to a new topic", ByDismissal}
 	}
 	return Obstacle{reason, ByRebuild}
 }
@@ -55,7 +53,7 @@ func (m Mark) Remedy() Remedy {
 		return ByRestart
 	case m.Unverifiable == "" && m.Obstacle == Obstacle{}:
 		return ByRepair
-	case m.Obstacle.Remedy != "" && (m.Unverifiable == "" || m.Unverifiable == m.Obstacle.Reason):
+	case m.Obstacle.Remedy == ByDismissal, m.Obstacle.Remedy != "" && (m.Unverifiable == "" || m.Unverifiable == m.Obstacle.Reason):
 		return m.Obstacle.Remedy
 	case m.SnapshotRepairs() && m.allowsSnapshot():
 		return BySnapshot

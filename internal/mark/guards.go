@@ -17,9 +17,10 @@ const (
 	unprovenNote = "unproven" // the topic may have records from a history that the server lacks
 	omittedNote  = "omitted"  // an operator has cancelled a snapshot, or dismissed a mark of missing rows
 	movedNote    = "moved"    // an operator has dismissed a cascade that may have changed record keys
+	rekeyedNote  = "rekeyed"  // likewise, for a mark with KeyChanged
 )
 
-func guardKinds() []string { return []string{unprovenNote, omittedNote, movedNote} }
+func guardKinds() []string { return []string{unprovenNote, omittedNote, movedNote, rekeyedNote} }
 
 // allOutputs sorts after the names of single outputs, so [Update.Split] deletes such a guard last.
 const allOutputs = "/all"
@@ -40,7 +41,7 @@ func (u Update) WithoutGuards() Update {
 	u.Topics = maps.Clone(u.Topics)
 	maps.DeleteFunc(u.Topics, func(name, value string) bool {
 		isKind := func(kind string) bool { return strings.HasPrefix(name, notePrefix+kind) }
-		return slices.ContainsFunc([]string{VerifyNote, unprovenNote, historyStartNote}, isKind) || (isKind(omittedNote) || isKind(movedNote)) && value == ""
+		return slices.ContainsFunc([]string{VerifyNote, unprovenNote, historyStartNote}, isKind) || slices.ContainsFunc(guardKinds(), isKind) && value == ""
 	})
 	return u
 }
@@ -122,13 +123,20 @@ func (r *Recorder) Trust(o Output, through Serial) {
 	defer r.mu.Unlock()
 	r.liftGuard(unprovenNote, o, through)
 	r.liftGuard(movedNote, o, through)
+	r.liftGuard(rekeyedNote, o, through)
 }
 
-// Moved reports whether an operator has dismissed a mark with [Mark.MayMoveKeys] that Trust has not covered.
-func (r *Recorder) Moved(o Output) bool {
+// Moves describes the causes that may have given rows other keys.
+type Moves struct {
+	Cascade bool `json:"cascade,omitempty"` // see [Mark.MayMoveKeys]
+	Keys    bool `json:"keys,omitempty"`    // see [Mark.KeyChanged]
+}
+
+// DismissedMoves covers the marks that an operator has dismissed, and Trust has not covered.
+func (r *Recorder) DismissedMoves(o Output) Moves {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.readGuard(movedNote, o) > 0
+	return Moves{r.readGuard(movedNote, o) > 0, r.readGuard(rekeyedNote, o) > 0}
 }
 
 // Omitted returns the serial of the newest mark whose missing rows an operator has accepted, or 0.

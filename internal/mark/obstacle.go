@@ -36,19 +36,21 @@ type topicUse struct {
 // has precedence. The caller holds r.mu.
 func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle {
 	_, removed := r.set.marks[Key{m.Output, Removed}]
+	needsDeletes := traits.CanDelete && (m.Reason == Removed || m.Reason == Verify && (removed || m.Obstacle.Remedy == ByDeletes))
 	switch {
-	case m.Unverifiable != "" && traits.CanDelete && (m.Reason == Removed || m.Reason == Verify && removed):
+	case needsDeletes && m.Unverifiable != "":
 		return Obstacle{m.Unverifiable, ByDeletes}
+	case needsDeletes && r.omitsSources:
+		return Obstacle{ExcludedSources, ByDeletes}
+	case r.omitsSources && m.Obstacle.dependsOnConfiguration(): // a snapshot would publish those changes too
+		return Obstacle{ExcludedSources, ByDismissal}
 	case m.Unverifiable != "": // DDL may be about to make the output verifiable
 		return m.Obstacle
 	}
 	use := r.findUse(r.cfg.Scope.Topic(t, m.Output))
-	reason, wasIrreplaceable := strings.CutSuffix(m.Obstacle.Reason, losesRecords)
 	switch shared := len(use.outputs) > 1; {
-	case m.Obstacle.Remedy == ByRebuild || wasIrreplaceable:
-		return clipObstacle(NeedsRebuild(reason, shared || traits.RetainsKeys))
-	case r.omitsSources: // a snapshot would publish those changes too
-		return Obstacle{ExcludedSources, ByDismissal}
+	case m.Obstacle.Remedy == ByRebuild:
+		return clipObstacle(NeedsRebuild(m.Obstacle.Reason, shared || traits.RetainsKeys || r.omitsSources))
 	case m.Obstacle != Obstacle{} && !strings.HasPrefix(m.Obstacle.Reason, SharedKeys):
 		return m.Obstacle
 	case traits.Unmappable != "" && m.Reason == Values && m.SnapshotRepairs():
@@ -60,7 +62,9 @@ func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle
 }
 
 // dependsOnConfiguration reports whether an edit of the connector can remove o.
-func (o Obstacle) dependsOnConfiguration() bool { return o.Remedy == "" || o.Reason == ExcludedSources }
+func (o Obstacle) dependsOnConfiguration() bool {
+	return o.Remedy == "" || o.Remedy == ByDeletes || o.Reason == ExcludedSources
+}
 
 // SetOmitsSources states whether [ExcludedSources] applies, from the next SetTables on.
 func (r *Recorder) SetOmitsSources(omits bool) {

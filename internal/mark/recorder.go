@@ -195,9 +195,7 @@ func (r *Recorder) isInScope(key Key) bool {
 
 // describe sets the fields of m that depend on its table's current definition.
 func (r *Recorder) describe(m Mark) Mark {
-	if m.Obstacle.Reason == m.Unverifiable { // it may no longer apply
-		m.Obstacle = Obstacle{}
-	}
+	former := m.Unverifiable
 	switch t, known := r.tables[m.Output.Table]; {
 	case !known && r.tables == nil, m.Output.IsAll(), !known && !m.Dropped.IsZero():
 	case !known: // the schema history may lack an added table
@@ -209,6 +207,9 @@ func (r *Recorder) describe(m Mark) Mark {
 		m.Unverifiable, m.Topic, m.Dropped = Clip(traits.Unverifiable), "", time.Time{}
 		if m.Unverifiable == "" {
 			m.Topic = Clip(r.cfg.Scope.Topic(t, m.Output))
+		}
+		if m.Obstacle.Reason == former && m.Unverifiable != former {
+			m.Obstacle = Obstacle{}
 		}
 		m.Obstacle = r.findObstacle(m, t, traits)
 	}

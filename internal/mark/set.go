@@ -131,13 +131,12 @@ const Dismissal = "dismissal"
 func (s *Set) Remove(selected Selector, by string) Update {
 	u := Update{Delete: s.Select(selected), Topics: map[string]string{}}
 	for _, d := range u.Delete {
-		m, kind := s.marks[d.Key], omittedNote
-		if m.MayMoveKeys() {
-			kind = movedNote
-		}
-		if by == Dismissal && (m.MayLackRows() || m.MayMoveKeys()) {
-			name, value := encodeGuard(kind, m.Output, m)
-			u.Topics[name] = value
+		m := s.marks[d.Key]
+		for kind, applies := range map[string]bool{omittedNote: m.MayLackRows(), movedNote: m.MayMoveKeys(), rekeyedNote: m.KeyChanged} {
+			if applies && by == Dismissal {
+				name, value := encodeGuard(kind, m.Output, m)
+				u.Topics[name] = value
+			}
 		}
 	}
 	return u

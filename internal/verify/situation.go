@@ -67,6 +67,7 @@ func (r *outputRun) explainMissing(ctx context.Context) (string, error) {
 		}
 		return err
 	})
+	r.result.situation.Dismissed = response.Moves
 	switch {
 	case response.Rows == repair.Complete:
 		return "", err
@@ -118,7 +119,7 @@ func (r *outputRun) decideRepair(ctx context.Context) (err error) {
 	s.Marks, s.Unmappable = r.currentMarks(), r.table.unmappable
 	s.Request = decide.Request{All: !r.Marked, Marked: r.Marked, DeleteExtra: r.DeleteExtra}
 	t.Name, t.LiveKeys, t.HiddenKey = o.Topic, r.scanned.LiveKeys, r.topic.comparer.HiddenKeyColumn()
-	t.Refusal, t.CanDelete, t.KeysOnly, t.Irreplaceable = o.RepairRefusal, o.CanDelete, o.Refusal != "", o.RetainsKeys || o.IsShared()
+	t.Refusal, t.CanDelete, t.KeysOnly = o.RepairRefusal, o.CanDelete, o.Refusal != ""
 	t.OtherTables = r.scanned.Topic.OtherTables
 	if result.intended, err = r.hasExcludedSources(ctx); err != nil {
 		return err
@@ -135,6 +136,7 @@ func (r *outputRun) decideRepair(ctx context.Context) (err error) {
 		result.listedRefusal = cmp.Or(result.listedRefusal, s.Guards.OtherConnector)
 	}
 	t.Refusal = cmp.Or(t.Refusal, result.listedRefusal)
+	t.Irreplaceable = o.RetainsKeys || o.IsShared() || t.Refusal != ""
 	d := s.Decide()
 	result.Decision, result.Plan, result.Repairable = d, d.Plan, d.Plan.Keys()
 	if d.Action == decide.Refuse {

@@ -15,7 +15,7 @@ func (r *run) guards(topic string) decide.Guards {
 		Policy: r.cfg.Policy, RecentDeletes: before.Deletes.sum(now), RecentWrites: before.Writes.sum(now),
 		OtherConnector: r.cfg.Node.ListWriters().ExplainShared(r.cfg.Connector, topic),
 		Unproven:       r.cfg.Marks.Unproven(r.output), Exclusive: r.isExclusive(r.output, topic),
-		Moved: r.cfg.Marks.Moved(r.output), Held: !r.cfg.Policy.Auto && !before.Request.Repair,
+		Held: !r.cfg.Policy.Auto && !before.Request.Repair,
 	}
 	if doubted := latest(latest(historyStart, before.Doubted), readTime(r.cfg.Marks, forgottenNote)); before.Proven.Before(doubted) {
 		g.DoubtedKeys = doubted

@@ -49,6 +49,7 @@ type record struct {
 	Writes  usage `json:"writes,omitempty"` // those that no mark explained
 
 	Wait     *status.RepairWait `json:"wait,omitempty"`
+	Exempt   decide.Exempt      `json:"exempt,omitzero"` // describes Wait
 	Approval *decide.Approval   `json:"approval,omitempty"`
 	// Checked is the start of the last run during the wait.
 	Checked time.Time `json:"checked,omitzero"`

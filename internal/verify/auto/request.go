@@ -61,8 +61,11 @@ func (s *Scheduler) Approve(ctx context.Context, r status.ApproveRequest) (statu
 		w := waits[a.Output]
 		s.update(a.Output, func(rec *record) {
 			writes := min(*cmp.Or(a.Writes, &w.Writes), w.Writes)
+			deletes := min(a.Deletes, w.Deletes)
 			rec.Wait, rec.Approval = nil, &decide.Approval{
-				Deletes: min(a.Deletes, w.Deletes), Writes: writes, Through: w.Through,
+				Deletes: deletes, Writes: writes, Through: w.Through,
+				// A partial approval first covers the keys with a limit.
+				Exempt:   decide.Exempt{Deletes: max(0, rec.Exempt.Deletes-(w.Deletes-deletes)), Writes: max(0, rec.Exempt.Writes-(w.Writes-writes))},
 				Complete: w.Deletes > 0 && a.Deletes >= w.Deletes, Absent: w.Absent > 0 && writes == w.Writes,
 			}
 			rec.request(true, now)

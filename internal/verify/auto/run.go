@@ -53,6 +53,7 @@ type run struct {
 
 	report    *verify.Report
 	wait      *status.RepairWait // set if the repair needs approval
+	exempt    decide.Exempt      // describes wait
 	unsettled atomic.Bool        // a batch was sent, and none has been confirmed since
 	confirmed bool               // the repair has started
 
@@ -136,7 +137,7 @@ func (r *run) recordResult(rec *record, through mark.Serial) {
 	if r.repairs {
 		rec.pause(r.marks, r.started, now)
 		if (r.wait != nil || r.confirmed || r.report.Results[0].NeedsNoRepair()) && !r.hasLaterRequest(rec) { // that request may be an approval
-			rec.Wait, rec.All = r.wait, r.wait != nil && r.before.coversAll()
+			rec.Wait, rec.Exempt, rec.All = r.wait, r.exempt, r.wait != nil && r.before.coversAll()
 		}
 		if rec.Checked = (time.Time{}); rec.Wait != nil {
 			rec.Checked = r.started.UTC()
@@ -171,7 +172,7 @@ func (r *run) recordResult(rec *record, through mark.Serial) {
 func (r *run) confirm(_ context.Context, report *verify.Report) (bool, error) {
 	result := report.Results[0]
 	if d := result.Decision; d.Action == decide.Wait {
-		r.wait = &status.RepairWait{
+		r.exempt, r.wait = d.Exempt, &status.RepairWait{
 			Reason: d.Reason, Deletes: d.Plan.Deletes, Writes: d.Plan.Adds + d.Plan.Overwrites, Adds: d.Plan.Adds, Absent: d.Plan.Absent,
 			LiveKeys: result.LiveKeys(), Through: r.unproven,
 		}

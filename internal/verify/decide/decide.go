@@ -24,7 +24,8 @@ type Decision struct {
 	Reason string // "" for Run
 	Remedy Remedy // set for Refuse
 
-	Plan repair.Plan
+	Plan   repair.Plan
+	Exempt Exempt // the part of Plan that an approval would not need to cover
 	// Selected has the classes that the repair writes, and Limited those that count toward the limits.
 	Selected, Limited Set
 }
@@ -77,7 +78,7 @@ func (s *Situation) plan() (d Decision) {
 		d.Selected |= doubtful
 	}
 	switch {
-	case s.Guards == nil && s.Request.Marked && concerned.Has(Omitted), s.Guards != nil && (s.deletesMovedKeys() || s.Guards.Approval.Absent):
+	case s.Guards == nil && s.Request.Marked && (concerned.Has(Omitted) || s.deletesMovedKeys()), s.Guards != nil && (s.deletesMovedKeys() || s.Guards.Approval.Absent):
 		d.Selected |= Absent
 	case s.Guards == nil:
 		d.Selected |= SetOf(Expired)
@@ -98,16 +99,15 @@ func (s *Situation) plan() (d Decision) {
 		Deletes: s.count(d.Selected & Deletes), Adds: s.count(d.Selected & Adds), Overwrites: s.count(d.Selected & (Overwrites | SetOf(Revealing))),
 		Absent: s.count(d.Selected & Absent),
 	}
+	exempt := d.Selected &^ d.Limited &^ Absent
+	d.Exempt = Exempt{s.count(exempt & Deletes), s.count(exempt &^ Deletes)}
 	return d
 }
 
 func (s *Situation) deletesDespiteRefusal() bool { return s.Request.DeleteExtra && s.Topic.CanDelete }
 
 // deletesMovedKeys reports whether a repair would delete keys whose rows may now have other ones.
-func (s *Situation) deletesMovedKeys() bool {
-	dismissed := s.Guards != nil && s.Guards.Moved && s.Topic.CascadesToKey
-	return s.count(Deletes) > 0 && (dismissed || s.hasMark(s.movesKeys))
-}
+func (s *Situation) deletesMovedKeys() bool { return s.count(Deletes) > 0 && s.mayHaveMoved() }
 
 // A refusal returns the reason why nothing may be written, or "".
 type refusal func(*Situation, *Decision) (string, Remedy)
@@ -123,14 +123,15 @@ func refuseByConfiguration(s *Situation, _ *Decision) (string, Remedy) {
 	return s.Topic.Refusal, OtherMeans
 }
 
+const newKeys = "the record keys have changed, and no repair can replace the records of the old keys"
+
 // refuseNewKeys prevents new keys beside old ones that the repair cannot delete.
 func refuseNewKeys(s *Situation, d *Decision) (string, Remedy) {
 	old := s.Found.Sum(SetOf(FormerKey, Keyless, Stranded, Duplicate)) + s.Unaddressable.Sum(Deletes)
 	changed := old > 0 && s.hasMark(func(m mark.Mark) bool { return m.KeyChanged })
-	moved := s.Unaddressable.Sum(Deletes) > 0 && s.hasMark(s.movesKeys)
-	renamed := s.Topic.OtherTables && s.hasMark(func(m mark.Mark) bool { return m.KeyChanged && m.Reason == mark.Incomplete })
-	if changed || d.Plan.Adds > 0 && (s.Found[FormerKey] > 0 || moved || renamed) {
-		return "the record keys have changed, and no repair can replace the records of the old keys", Rebuild
+	moved := s.Unaddressable.Sum(Deletes) > 0 && s.mayHaveMoved()
+	if changed || d.Plan.Adds > 0 && (s.Found[FormerKey] > 0 || moved || s.keepsFormerName()) {
+		return newKeys, Rebuild
 	}
 	return "", Inspect
 }
@@ -206,21 +207,25 @@ func waitForOrigin(s *Situation, d *Decision) string {
 	return ""
 }
 
-// countUnapproved returns the keys in a set of classes that count toward a limit. approved includes the
-// keys that a cause explains.
+// countUnapproved returns the keys in a set of classes that count toward a limit.
 func (s *Situation) countUnapproved(d *Decision, set Set, approved int64) int64 {
-	return min(s.count(d.Selected&d.Limited&set), s.count(d.Selected&set)-approved)
+	return s.count(d.Selected&d.Limited&set) - max(0, approved)
+}
+
+func (s *Situation) countUnapprovedDeletes(d *Decision) int64 {
+	a := &s.Guards.Approval
+	return s.countUnapproved(d, Deletes, a.Deletes-a.Exempt.Deletes)
 }
 
 func waitForDeleteLimit(s *Situation, d *Decision) string {
 	g := s.Guards
 	allowed := g.Policy.MaxDeletes.Of(s.Topic.LiveKeys + g.RecentDeletes)
-	return explainLimit("cdcd.repair.max.deletes", "delete", s.countUnapproved(d, Deletes, g.Approval.Deletes), g.RecentDeletes, allowed)
+	return explainLimit("cdcd.repair.max.deletes", "delete", s.countUnapprovedDeletes(d), g.RecentDeletes, allowed)
 }
 
 func waitForWriteLimit(s *Situation, d *Decision) string {
 	g := s.Guards
-	return explainLimit("cdcd.repair.max.writes", "unexplained write", s.countUnapproved(d, Adds|Overwrites, g.Approval.Writes), g.RecentWrites, g.Policy.MaxWrites.Of(s.Topic.LiveKeys))
+	return explainLimit("cdcd.repair.max.writes", "unexplained write", s.countUnapproved(d, Adds|Overwrites, g.Approval.Writes-g.Approval.Exempt.Writes), g.RecentWrites, g.Policy.MaxWrites.Of(s.Topic.LiveKeys))
 }
 
 func explainLimit(property, unit string, keys, recent, allowed int64) string {
@@ -232,7 +237,7 @@ func explainLimit(property, unit string, keys, recent, allowed int64) string {
 
 // waitAgain keeps deletes waiting, for example after an application has begun to fill an empty database.
 func waitAgain(s *Situation, d *Decision) string {
-	if s.Guards.Held || s.countUnapproved(d, Deletes, s.Guards.Approval.Deletes) > 0 {
+	if s.Guards.Held || s.countUnapprovedDeletes(d) > 0 {
 		return s.Guards.Waiting
 	}
 	return ""

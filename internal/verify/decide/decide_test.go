@@ -49,6 +49,7 @@ func unaddressable(c Counts) option {
 	return func(s *Situation) { s.Unaddressable, s.Unmappable = c, "unmappable" }
 }
 
+func dismissed(s *Situation)   { s.Dismissed.Cascade = true }
 func inKey(s *Situation)       { s.Topic.CascadesToKey = true }
 func empty(s *Situation)       { s.Topic.TableEmpty = true }
 func unproven(s *Situation)    { s.Guards.Unproven = 9 }
@@ -100,8 +101,13 @@ func TestDecide(t *testing.T) {
 	f("moved among omitted, by name", "refuse 0 0 0", "only delete", Counts{Extra: 3, Omitted: 50}, marked(mark.Cascade), inKey, byName)
 	f("moved among omitted, by marks", "run 3 50 0", "", Counts{Extra: 3, Omitted: 50}, marked(mark.Cascade), inKey, byMarks)
 	f("more omitted than approved", "wait 3 500 0", "max.writes", Counts{Extra: 3, Omitted: 500}, marked(mark.Cascade), inKey, approved(Approval{Deletes: 3, Writes: 3, Absent: true}))
-	f("unexplained beside approved", "wait 0 500 500", "max.writes", Counts{Missing: 500, Different: 500}, marked(mark.Values), approved(Approval{Writes: 500}))
-	f("moved and dismissed", "wait 3 50 0", "moved", Counts{Extra: 3, Omitted: 50}, inKey, func(s *Situation) { s.Guards.Moved = true })
+	f("unexplained beside approved", "wait 0 500 500", "max.writes", Counts{Missing: 500, Different: 500}, marked(mark.Values), approved(Approval{Writes: 500, Exempt: Exempt{Writes: 500}}))
+	f("more explained than approved", "run 0 500 900", "", Counts{Missing: 500, Different: 900}, marked(mark.Values), approved(Approval{Writes: 600, Exempt: Exempt{Writes: 100}}))
+	f("moved and dismissed", "wait 3 50 0", "moved", Counts{Extra: 3, Omitted: 50}, inKey, dismissed)
+	f("moved and dismissed, by marks", "run 3 50 0", "", Counts{Extra: 3, Omitted: 50}, inKey, dismissed, byMarks)
+	f("moved and dismissed, by name", "refuse 0 0 0", "only delete", Counts{Extra: 3, Omitted: 50}, inKey, dismissed, byName)
+	f("dismissed and unaddressable", "refuse 0 0 0", "keys have changed", Counts{Extra: 1, Missing: 1}, unaddressable(Counts{Extra: 1}), inKey, dismissed)
+	f("new keys, dismissed", "wait 3 3 0", "moved", Counts{Extra: 3, Omitted: 3}, func(s *Situation) { s.Dismissed.Keys = true })
 	f("renamed within a topic", "refuse 0 0 0", "keys have changed", Counts{Missing: 3}, rekeyed(mark.Incomplete), func(s *Situation) { s.Topic.OtherTables = true })
 	f("deleted among omitted", "run 3 0 0", "", Counts{Extra: 3, Omitted: 50}, removals(), inKey)
 	f("updated outside the key", "run 3 0 0", "", Counts{Extra: 3, Omitted: 50}, marked(mark.Cascade))
@@ -223,7 +229,8 @@ func TestKeeps_NamesRemedyThatWorks(t *testing.T) {
 	f("refused values", mark.BySnapshot, Counts{Outdated: 1}, marked(mark.Values), overridden)
 	f("refused deletes", mark.ByDeletes, Counts{Extra: 1, Omitted: 1}, marked(mark.Removed), overridden)
 	f("refused cascade", mark.ByDismissal, Counts{Extra: 1, Cascaded: 1}, marked(mark.Cascade), overridden)
-	f("refused cascade of deletes", mark.ByDeletes, Counts{Extra: 1}, marked(mark.Cascade), overridden)
+	f("refused deletes", mark.ByDeletes, Counts{Extra: 1}, marked(mark.Verify), overridden)
+	f("renamed within a topic", mark.ByRebuild, Counts{Omitted: 3}, rekeyed(mark.Incomplete), func(s *Situation) { s.Topic.OtherTables = true })
 	f("hidden in retained keys", mark.ByDeletes, Counts{Retained: 1}, hiding, func(s *Situation) { s.Topic.HiddenRemoved, s.Topic.CanDelete = 1, true })
 	f("hidden in old deletes", mark.ByRebuild, Counts{StrandedDelete: 1}, hiding)
 }

@@ -14,12 +14,14 @@ func (s *Situation) Keeps(m mark.Mark, d Decision) (string, Remedy) {
 		return s.Topic.Refusal, OtherMeans
 	case !has(open):
 		return s.keepsHidden(m)
-	case s.Topic.Refusal != "" && s.Topic.CanDelete && s.count(open&Deletes) == s.Found.Sum(open):
+	case s.Topic.Refusal != "" && s.Topic.CanDelete && (m.Reason == mark.Removed || m.Reason == mark.Verify) && s.count(open&Deletes) == s.Found.Sum(open):
 		return s.Topic.Refusal, DeleteExtra
 	case s.Topic.Refusal != "" && has(^SetOf(Unsettled)):
 		return s.Topic.Refusal, OtherMeans
 	case d.Action == Refuse:
 		return d.Reason, d.Remedy
+	case s.keepsFormerName() && has(Absent):
+		return newKeys, Rebuild
 	case s.Topic.Collides && has(SetOf(Unsettled)):
 		return Collision, OtherMeans
 	case has(SetOf(Stranded)):

@@ -15,10 +15,11 @@ type Situation struct {
 	Unaddressable Counts
 	Unmappable    string
 
-	Marks   []mark.Mark
-	Topic   Topic
-	Request Request
-	Guards  *Guards // nil if an operator confirms the repair
+	Marks     []mark.Mark
+	Dismissed mark.Moves // the result of [mark.Recorder.DismissedMoves]
+	Topic     Topic
+	Request   Request
+	Guards    *Guards // nil if an operator confirms the repair
 }
 
 // Topic describes an output apart from its findings.
@@ -74,7 +75,6 @@ type Guards struct {
 	// A record may come from another database if it precedes one of these. The first applies to extra keys.
 	DoubtedKeys, DoubtedValues time.Time
 	Exclusive                  bool   // no other table is known to have had keys in the topic
-	Moved                      bool   // the result of [mark.Recorder.Moved]
 	Waiting                    string // the reason why an earlier repair still waits, or ""
 	Held                       bool   // that repair may run only with an approval
 	Approval                   Approval
@@ -86,11 +86,19 @@ type Approval struct {
 	Deletes int64       `json:"deletes"`
 	Writes  int64       `json:"writes,omitempty"`
 	Through mark.Serial `json:"through,omitempty"` // covers Guards.Unproven
+	// Exempt is the part of Deletes and Writes that covers no key with a limit.
+	Exempt Exempt `json:"exempt,omitzero"`
 	// Complete means that the operator has accepted all deletes that waited. The origin of further keys
 	// is then not checked, because a recurring cause adds some before every run.
 	Complete bool `json:"complete,omitempty"`
 	// Absent means that the operator has accepted the rows that may have expired or been omitted.
 	Absent bool `json:"absent,omitempty"`
+}
+
+// Exempt counts the keys of a plan that no limit applies to. It is stored.
+type Exempt struct {
+	Deletes int64 `json:"deletes,omitempty"`
+	Writes  int64 `json:"writes,omitempty"`
 }
 
 func (s *Situation) hasMark(match func(mark.Mark) bool) bool {
@@ -100,6 +108,16 @@ func (s *Situation) hasMark(match func(mark.Mark) bool) bool {
 // movesKeys reports whether the cause of m can have given rows other keys.
 func (s *Situation) movesKeys(m mark.Mark) bool {
 	return m.KeyChanged || m.MayMoveKeys() && s.Topic.CascadesToKey
+}
+
+// mayHaveMoved reports whether rows may have other keys than their records.
+func (s *Situation) mayHaveMoved() bool {
+	return s.Dismissed.Keys || s.Dismissed.Cascade && s.Topic.CascadesToKey || s.hasMark(s.movesKeys)
+}
+
+// keepsFormerName reports whether the topic may have the table's rows under the keys of a former name.
+func (s *Situation) keepsFormerName() bool {
+	return s.Topic.OtherTables && s.hasMark(func(m mark.Mark) bool { return m.KeyChanged && m.Reason == mark.Incomplete })
 }
 
 // MayStrandKeys reports whether [Stranded] rows must be counted for m. Each cause that can lose rows can

@@ -59,6 +59,7 @@ type BarrierResponse struct {
 	Checkpoint mark.Serial      `json:"checkpoint,omitempty"`
 	Request    *SnapshotRequest `json:"request,omitempty"`
 	Rows       Completeness     `json:"rows,omitempty"`
+	Moves      mark.Moves       `json:"moves,omitzero"` // the dismissed ones of BarrierRequest.Rows
 	// WorkKey encrypts the work files of cdcd verify. A node adds it if the request has Checkpoint.
 	WorkKey string `json:"work_key,omitempty"`
 }

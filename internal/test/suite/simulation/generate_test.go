@@ -9,6 +9,8 @@ import (
 
 func TestGenerate(t *testing.T) {
 	drawn := newTally()
+	delete(drawn, "action foreign-write") // only kept scenarios can judge these
+	delete(drawn, "action repair-table")
 	for seed := range uint64(1500) {
 		s := generate(seed)
 		for name, chosen := range s.settings {
