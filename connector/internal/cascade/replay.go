@@ -105,10 +105,17 @@ func (w *Watch) checkReplayed(subject schema.ID, d schema.DDL, before event.Posi
 	}
 }
 
-// mayLackKey reports whether the copy of an online schema change may have lost a key before this session.
+// mayLackKey reports whether the copy of an online schema change may lack a key of its original.
 // gh-ost refuses tables with foreign keys.
 func (w *Watch) mayLackKey(id schema.ID) bool {
-	return !w.created[id] && !strings.HasSuffix(id.Name, "_gho") && !unlogged.KeepsConstraints(w.cfg.Marks, id)
+	seen, relaxes := unlogged.DescribeCopy(w.cfg.Marks, id)
+	switch {
+	case strings.HasSuffix(id.Name, "_gho"):
+		return false
+	case w.created[id]:
+		return relaxes && !w.cfg.Logged
+	}
+	return relaxes || !seen
 }
 
 // noteParent records that a statement adds a cascading key.

@@ -55,7 +55,8 @@ func detect(t *testing.T, flavor schema.Flavor, mode uint64, setup, statements s
 			continue
 		}
 		if table, ok := strings.CutPrefix(s, "CONSTRAINTS "); ok {
-			got = append(got, strconv.FormatBool(KeepsConstraints(marks, schema.ID{Database: "d", Name: table})))
+			seen, relaxes := DescribeCopy(marks, schema.ID{Database: "d", Name: table})
+			got = append(got, strconv.FormatBool(seen && !relaxes))
 			continue
 		}
 		if s == "RESTART" {
@@ -142,7 +143,8 @@ func TestDetector_Outputs(t *testing.T) {
 	}
 	f(swap("ADD n INT UNIQUE, ADD UNIQUE (a, id)"), "")
 	f(swap("DROP a")+"; "+swap("ADD a INT"), "t:values")
-	f("CONSTRAINTS _t_gho; "+swap("ADD n INT; CONSTRAINTS _t_gho; ALTER TABLE _t_gho DROP FOREIGN KEY k; CONSTRAINTS _t_gho"), "false true false")
+	f("CONSTRAINTS _t_new; CREATE TABLE _t_new (id INT PRIMARY KEY); ALTER TABLE _t_new ADD n INT; CONSTRAINTS _t_new; ALTER TABLE _t_new DROP FOREIGN KEY k; CONSTRAINTS _t_new", "false true false")
+	f("CREATE TABLE _t_new LIKE t; CONSTRAINTS _t_new", "false")
 	f(swap("MODIFY a TINYINT"), "t:values")
 	f(swap("DROP a, ADD a INT"), "t:values")
 	f(swap("MODIFY s VARCHAR(9) COLLATE utf8mb4_unicode_ci"), "t:removed")

@@ -3,6 +3,7 @@ package unlogged
 import (
 	"encoding/json"
 	"maps"
+	"regexp"
 	"strings"
 
 	"cdcd/connector/internal/confirm"
@@ -17,19 +18,23 @@ type shadow struct {
 	Version   schema.Version `json:"version"` // the definition that the changes led to
 	Origins   origins        `json:"origins"`
 	Restricts bool           `json:"restricts,omitempty"` // see [schema.RestrictsRows]
-	Relaxes   bool           `json:"relaxes,omitempty"`   // a constraint was dropped
+	Relaxes   bool           `json:"relaxes,omitempty"`   // a constraint was dropped, or not copied
 }
 
 const shadowPrefix = "shadow/"
 
 func shadowNote(id schema.ID) string { return shadowPrefix + id.String() }
 
-// KeepsConstraints reports whether some session has seen the creation of a copy, and none has seen it
-// lose a constraint.
-func KeepsConstraints(marks *mark.Recorder, id schema.ID) bool {
+// DescribeCopy reports whether some session has seen the creation of a copy, and whether that copy may
+// lack a constraint of its original.
+func DescribeCopy(marks *mark.Recorder, id schema.ID) (seen, relaxes bool) {
 	var c shadow
-	return json.Unmarshal([]byte(marks.Note(shadowNote(id))), &c) == nil && !c.Relaxes
+	seen = json.Unmarshal([]byte(marks.Note(shadowNote(id))), &c) == nil
+	return seen, c.Relaxes
 }
+
+// copiesLike matches CREATE TABLE ... LIKE, which omits the foreign keys.
+var copiesLike = regexp.MustCompile(`(?i)\bLIKE\b`)
 
 // loadShadow returns false unless the note describes the table before the statement.
 func (s *statement) loadShadow(id schema.ID) (c shadow, ok bool) {
@@ -51,7 +56,7 @@ func (s *statement) beginShadow(id schema.ID) {
 		return confirm.IsShadowName(id, t) && routing.PublishesRows(s.cfg.Connector.Filter, t)
 	}
 	if strings.HasPrefix(id.Name, "_") && s.cfg.Tracker.Holds(id.Database, isOriginal) {
-		s.storeShadow(id, shadow{Origins: origins{}})
+		s.storeShadow(id, shadow{Origins: origins{}, Relaxes: copiesLike.MatchString(s.ddl.Statement)})
 	}
 }
 

@@ -40,7 +40,7 @@ func markRules() map[mark.Reason]markRule {
 		mark.Skipped:  {lacksChanges | unfinished, []string{"poison", "statement-format", "moved", startedOver, "prepare", "returned", "archive-lacks", lostPosition}},
 		mark.Source:   {anyDefect, []string{"restore", "failover", "lag"}},
 		mark.Target:   {anyDefect, []string{"lose-topic", "switch-kafka", "lose-marker", lateWrite}},
-		mark.Cascade:  {missing | stale | extra, []string{"cascade", "hidden-alter", "reloaded"}}, // a swap of unknown definitions may drop a foreign key
+		mark.Cascade:  {missing | stale | extra, []string{"cascade", "hidden-alter", "reloaded", "swap"}}, // a swap may drop a foreign key that cdcd has not read
 		mark.Verify:   {0, []string{"poison", "lose-topic", "switch-kafka", "undo", "truncate", "alter-key", "stall", "renamed-column", "hiding-edited"}},
 	}
 }
