@@ -144,7 +144,7 @@ func (s *session) loadBackfillTables(ctx context.Context) error {
 		s.backfill.LoadAfter = after
 	}
 	for id := range missing {
-		if absent[id] && s.marks.IsUnknown(id) {
+		if absent[id] {
 			s.marks.SetTable(id, nil)
 		}
 	}

@@ -198,7 +198,7 @@ func (r *Recorder) describe(m Mark) Mark {
 	former := m.Unverifiable
 	switch t, known := r.tables[m.Output.Table]; {
 	case !known && r.tables == nil, m.Output.IsAll(), !known && !m.Dropped.IsZero():
-	case !known: // the schema history may lack an added table
+	case !known, t == nil && m.Unverifiable == UnknownDefinition: // the schema history may lack an added or renamed table
 		m.Unverifiable, m.Topic = UnknownDefinition, ""
 	case t == nil:
 		m.Unverifiable, m.Topic, m.Dropped = "the table does not exist", "", cmp.Or(m.Dropped, time.Now().UTC())
@@ -279,6 +279,9 @@ func (r *Recorder) SetTable(id schema.ID, t *schema.Table) (before *schema.Table
 	}
 	before, r.tables[id], r.uses = r.tables[id], t, nil
 	for _, m := range r.marksOf(id) {
+		if t == nil {
+			m.Unverifiable = ""
+		}
 		r.refresh(m)
 	}
 	return before

@@ -33,7 +33,7 @@ func (r *run) guards(topic string) decide.Guards {
 	return g
 }
 
-// Completeness returns what is known about an output's rows without a record.
+// Completeness explains an output's rows without a record.
 func (s *Scheduler) Completeness(o mark.Output) repair.Completeness {
 	r, a := s.load(o), s.attached.Load()
 	switch {

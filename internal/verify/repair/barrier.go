@@ -64,7 +64,7 @@ type BarrierResponse struct {
 	WorkKey string `json:"work_key,omitempty"`
 }
 
-// Completeness is what a connector knows about the rows that have no record in a topic.
+// Completeness explains the rows that have no record in a topic.
 type Completeness string
 
 // The values of Completeness, besides "" for no knowledge.

@@ -43,7 +43,7 @@ type Table struct {
 
 	create   string            // the last result of SHOW CREATE TABLE
 	onServer *schema.Table     // parsed from create
-	virtual  generated.Virtual // of create
+	virtual  generated.Virtual // derived from create
 }
 
 // Table prepares reads with the connector's definition of a table. If wholeFloats is set, the
