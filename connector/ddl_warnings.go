@@ -186,14 +186,14 @@ func (s *session) warnDroppedDatabase(d schema.DDL, history []*schema.Table) {
 func (w *warningTracker) report(findings []unlogged.Finding, d schema.DDL) {
 	log, position, count := w.s.log, zap.String("position", d.Group), 0
 	for _, f := range findings {
-		if f.From != (schema.ID{}) && w.Table(f.Table) == nil { // it exists, even if its name was dropped before
+		if f.From != (schema.ID{}) && w.Table(f.Table) == nil && !w.s.marks.IsUnknown(f.Table) { // a dropped name exists again
 			w.s.marks.SetTable(f.Table, &schema.Table{ID: f.Table})
 		}
 		for _, c := range f.Causes {
 			w.s.marks.Add(c.At(d.Group), f.String())
-			if c.Rekeys && f.From != (schema.ID{}) {
-				w.s.backfill.Withhold(f.Table)
-			}
+		}
+		if f.KeepsTopic {
+			w.s.backfill.Withhold(f.Table, slices.ContainsFunc(f.Causes, func(c mark.Cause) bool { return c.Rekeys }))
 		}
 		table, operation := zap.Stringer("table", f.Table), zap.String("operation", f.Operation)
 		switch {

@@ -115,7 +115,7 @@ func (s *session) loadBackfillTables(ctx context.Context) error {
 	}
 	arrival := ledger.Added
 	for _, m := range s.marks.List() {
-		if id := m.Output.Table; m.Unverifiable == mark.UnknownDefinition && s.at.tracker.Table(id) == nil && !s.backfill.Failed(id) && !missing[id] {
+		if id := m.Output.Table; m.Unverifiable == mark.UnknownDefinition && s.at.tracker.Table(id) == nil && !s.backfill.Failed(id) {
 			missing[id], arrival = true, ledger.Adopted // an unlogged rename may have given hidden data this name
 		}
 	}

@@ -35,11 +35,11 @@ type Backfill struct {
 	contracts []*contract.Contract
 	log       *zap.Logger
 
-	failed     map[schema.ID]bool // waiting tables that are postponed; see Fail
-	renames    []schema.Rename    // the net renames of the statement being read; see NoteDDL
-	withheld   []event.Backfill   // see Withhold
-	undefined  bool               // a waiting table has no definition
-	unexamined bool               // a waiting table may be ready for its snapshot
+	failed     map[schema.ID]bool      // waiting tables that are postponed; see Fail
+	renames    []schema.Rename         // the net renames of the statement being read; see NoteDDL
+	withheld   map[event.Backfill]bool // see Withhold
+	undefined  bool                    // a waiting table has no definition
+	unexamined bool                    // a waiting table may be ready for its snapshot
 }
 
 // NewBackfill returns a session's Backfill. It fails if cdcd.snapshot.new.tables is set and the
@@ -82,7 +82,7 @@ func (b *Backfill) Failed(id schema.ID) bool { return b != nil && b.failed[id] }
 // NoteDDL records the renames of a statement that the tracker is about to apply. It collapses
 // chains of renames. It omits a table that replaces another one, as in an online schema change.
 func (b *Backfill) NoteDDL(tracker *schema.Tracker, d schema.DDL) {
-	b.renames, b.withheld = nil, nil
+	b.renames, b.withheld = nil, map[event.Backfill]bool{}
 	existed := map[schema.ID]bool{}
 	for _, r := range tracker.Renames(d) {
 		if i := slices.IndexFunc(b.renames, func(o schema.Rename) bool { return o.To == r.From }); i >= 0 {
@@ -108,11 +108,11 @@ func (b *Backfill) StartsByRename(next event.Backfill) bool {
 	})
 }
 
-// Withhold prevents the statement of NoteDDL from starting the backfill of a change topic, which would get
-// new keys beside the old ones. b may be nil.
-func (b *Backfill) Withhold(id schema.ID) {
+// Withhold prevents the statement of NoteDDL from starting the backfill of a change topic that already has
+// the table's rows. If their keys change, it does not restart an unfinished one either. b may be nil.
+func (b *Backfill) Withhold(id schema.ID, rekeyed bool) {
 	if b != nil {
-		b.withheld = append(b.withheld, event.Backfill{Table: id})
+		b.withheld[event.Backfill{Table: id}] = rekeyed
 	}
 }
 
@@ -134,7 +134,8 @@ func (e *Stream) backfillRenamed() {
 		}
 		for _, next := range b.allowedBackfills(r.To) {
 			old := event.Backfill{Table: r.From, Contract: next.Contract}
-			if (!b.wasPublished(old) || slices.Contains(unfinished, old)) && !slices.Contains(b.withheld, next) {
+			rekeyed, withheld := b.withheld[next]
+			if (!b.wasPublished(old) && !withheld) || (slices.Contains(unfinished, old) && !rekeyed) {
 				e.log.Info("backfilling a renamed table", zap.Stringer("table", next), zap.Stringer("from", r.From))
 				e.restartBackfill(next)
 			}

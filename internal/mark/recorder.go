@@ -361,6 +361,11 @@ func (r *Recorder) HasOutput(o Output) bool {
 	return !o.IsAll() && (r.tables == nil || r.tables[o.Table] != nil) && r.isInScope(Key{o, Verify})
 }
 
+// ChangeTopic returns the topic of a table's changes, or "" if it has no single one.
+func (r *Recorder) ChangeTopic(t *schema.Table) string {
+	return r.cfg.Scope.Topic(t, Output{Table: t.ID})
+}
+
 // GroupByTopic returns the outputs of some tables that have a single topic.
 func (r *Recorder) GroupByTopic(tables ...*schema.Table) map[string][]Output {
 	groups := map[string][]Output{}

@@ -23,6 +23,8 @@ type Finding struct {
 	Causes  []mark.Cause // not empty
 	Columns []string     // the columns or fields with new values, if they are known
 	From    schema.ID    // the table's former name, if it was renamed to an unused name
+	// KeepsTopic means that the records of both names may go to the same topics.
+	KeepsTopic bool
 }
 
 // String describes the cause.

@@ -43,6 +43,14 @@ func (s *statement) isView(id schema.ID) bool {
 	return !exists && s.cfg.Tracker.Tracks(id) && s.cfg.IsVisible(id)
 }
 
+// mayKeepTopic compares the destinations of a renamed table, whose definitions may be nil.
+func (s *statement) mayKeepTopic(before, after *schema.Table) bool {
+	if before == nil || after == nil {
+		return len(s.cfg.Connector.Format.Transforms) > 0
+	}
+	return s.cfg.Marks.ChangeTopic(before) == s.cfg.Marks.ChangeTopic(after)
+}
+
 // checkNewName handles a table that takes an unused name. follows selects the contracts that list both names.
 func (s *statement) checkNewName(r schema.Rename, follows func(mark.Output) bool) {
 	if s.isEmpty(r.From) {
@@ -50,10 +58,14 @@ func (s *statement) checkNewName(r schema.Rename, follows func(mark.Output) bool
 	}
 	before, after := s.before[r.From], s.cfg.Tracker.Table(r.To)
 	rekeys := before != nil && after != nil && s.cfg.Rekeys(before, after)
-	f := Finding{
-		UnloggedChange: schema.UnloggedChange{Table: r.To, Operation: renameTable, Adds: true}, From: r.From,
-		Causes: s.findCause(mark.Incomplete, r.To, func(o mark.Output) bool { return follows(o) || s.cfg.IsBackfilled(o) || rekeys && o.Contract == "" }),
-	}
+	f := Finding{UnloggedChange: schema.UnloggedChange{Table: r.To, Operation: renameTable, Adds: true}, From: r.From}
+	f.KeepsTopic = rekeys || s.cfg.Connector.Filter.HasChangeTopic(r.From) && s.mayKeepTopic(before, after)
+	f.Causes = s.findCause(mark.Incomplete, r.To, func(o mark.Output) bool {
+		if o.Contract == "" && f.KeepsTopic {
+			return rekeys
+		}
+		return follows(o) || s.cfg.IsBackfilled(o)
+	})
 	if rekeys {
 		f.Causes = append(f.Causes, mark.Cause{Reason: mark.Incomplete, Outputs: []mark.Output{{Table: r.To}}, Rekeys: true})
 	}

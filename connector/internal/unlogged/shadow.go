@@ -33,8 +33,8 @@ func DescribeCopy(marks *mark.Recorder, id schema.ID) (seen, relaxes bool) {
 	return seen, c.Relaxes
 }
 
-// copiesLike matches CREATE TABLE ... LIKE, which omits the foreign keys.
-var copiesLike = regexp.MustCompile(`(?i)\bLIKE\b`)
+// hasForeignKey does not match CREATE TABLE ... LIKE, which omits them.
+var hasForeignKey = regexp.MustCompile(`(?i)\bREFERENCES\b`)
 
 // loadShadow returns false unless the note describes the table before the statement.
 func (s *statement) loadShadow(id schema.ID) (c shadow, ok bool) {
@@ -56,7 +56,7 @@ func (s *statement) beginShadow(id schema.ID) {
 		return confirm.IsShadowName(id, t) && routing.PublishesRows(s.cfg.Connector.Filter, t)
 	}
 	if strings.HasPrefix(id.Name, "_") && s.cfg.Tracker.Holds(id.Database, isOriginal) {
-		s.storeShadow(id, shadow{Origins: origins{}, Relaxes: copiesLike.MatchString(s.ddl.Statement)})
+		s.storeShadow(id, shadow{Origins: origins{}, Relaxes: !hasForeignKey.MatchString(s.ddl.Statement)})
 	}
 }
 

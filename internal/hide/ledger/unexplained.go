@@ -44,8 +44,12 @@ func (l *Ledger) Accept(tables []*schema.Table, how Arrival) error {
 		if before := l.findPrevious(t.ID); before != nil {
 			suspects = l.findSuspects(before, t)
 		}
-		if how != Added && !resembles(l.known[t.ID], t) {
-			suspects = append(suspects, l.findMoved(sources(), t, how)...)
+		arrival := how
+		if how == Added && l.links.records[t.ID].Formers != nil { // a statement has renamed an unknown table
+			arrival = Adopted
+		}
+		if arrival != Added && !resembles(l.known[t.ID], t) {
+			suspects = append(suspects, l.findMoved(sources(), t, arrival)...)
 		}
 		l.reviveLinks(t, "")
 		l.linkFormers(t.ID)

@@ -36,6 +36,7 @@ func TestCases(t *testing.T) {
 			{"temporary name", "", checkTemporaryName},
 			{"helper name without an original", "", checkHelperNames},
 			{"unlogged rename of a marked table", "", checkUnloggedRename},
+			{"backfill after an unlogged rename", "", checkUnloggedBackfill},
 			{"same bytes as 0.4", released.V04, checkSameBytes},
 			{"before finalize", released.V04, checkBeforeFinalize},
 		} {
@@ -125,6 +126,14 @@ func checkUnloggedRename(s shop) {
 	if failure := s.awaitEnd(s.db); !strings.Contains(failure, refusal) {
 		s.t.Errorf("got the failure %q, want %q", failure, refusal)
 	}
+	s.expectPublished("first")
+}
+
+func checkUnloggedBackfill(s shop) {
+	s.exec("CREATE TABLE t (id INT PRIMARY KEY, note TEXT, ssn TEXT)", "INSERT INTO t VALUES (1, 'first', 'SECRET')")
+	s.startConnector(properties{"column.exclude.list": s.db + `\.t\.ssn`, "cdcd.snapshot.new.tables": "true"})
+	s.exec("SET sql_log_bin = 0", "RENAME TABLE t TO u", "SET sql_log_bin = 1", "RENAME TABLE u TO v")
+	s.AwaitFailure(time.Minute, s.db)
 	s.expectPublished("first")
 }
 

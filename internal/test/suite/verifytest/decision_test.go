@@ -151,6 +151,22 @@ func TestMarks_RenameWithinTopicAddsNoKeys(t *testing.T) {
 	r.wantRecords(r.name, "all", 3)
 }
 
+func TestMarks_RenamedOutboxRepeatsNoEvents(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, setup{})
+	f.exec("CREATE TABLE outbox (id CHAR(9) PRIMARY KEY, aggregatetype TEXT, aggregateid TEXT, type TEXT, payload TEXT)")
+	topic := f.topic(f.db+"-a", "events")
+	name := f.addConnector("a", map[string]string{
+		"cdcd.snapshot.new.tables": "true", "transforms": "o", "transforms.o.type": "io.debezium.transforms.outbox.EventRouter",
+		"transforms.o.route.topic.replacement": strings.TrimSuffix(topic, "events") + "${routedByValue}",
+	})
+	f.start()
+	f.exec("INSERT INTO outbox VALUES ('1', 'events', '1', 'made', '{}')", "RENAME TABLE outbox TO successor")
+	f.AwaitMarks(name, "successor incomplete")
+	f.awaitCommit(name)
+	f.wantRecords(name, "events", 1)
+}
+
 func TestMarks_DeleteExtraBehindFilter(t *testing.T) {
 	t.Parallel()
 	r := &recovery{fixture: newFixture(t, setup{})}
