@@ -1,6 +1,7 @@
 package mark
 
 import (
+	"cmp"
 	"strings"
 
 	"cdcd/schema"
@@ -35,9 +36,11 @@ type topicUse struct {
 // findObstacle returns the obstacle of a mark whose other fields describe t. A result of a verification
 // has precedence. The caller holds r.mu.
 func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle {
-	_, removed := r.set.marks[Key{m.Output, Removed}]
+	removed := r.set.marks[Key{m.Output, Removed}].Obstacle.Remedy == ByDeletes
 	needsDeletes := traits.CanDelete && (m.Reason == Removed || m.Reason == Verify && (removed || m.Obstacle.Remedy == ByDeletes))
 	switch {
+	case needsDeletes && m.Obstacle.Remedy == ByDismissal: // a verification has found that they do not suffice
+		return Obstacle{cmp.Or(m.Unverifiable, m.Obstacle.Reason), ByDismissal}
 	case needsDeletes && m.Unverifiable != "":
 		return Obstacle{m.Unverifiable, ByDeletes}
 	case needsDeletes && r.omitsSources:

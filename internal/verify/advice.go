@@ -96,10 +96,15 @@ func (r *Result) findObstacles(marks []mark.Mark) map[mark.Reason]mark.Obstacle 
 	found := map[mark.Reason]mark.Obstacle{}
 	for _, m := range append(slices.Clip(marks), mark.Mark{Key: mark.Key{Reason: mark.Verify}}) {
 		o := r.situation.Obstacle(r.situation.Keeps(m, r.Decision))
-		if o.Reason == "" || o.Reason == r.listedRefusal {
+		t, listed := &r.situation.Topic, o.Reason == r.listedRefusal
+		switch {
+		case o.Reason == "":
 			continue
-		}
-		if r.intended && o.Remedy == "" { // a snapshot would publish the omitted changes too
+		case o.Remedy == "" && m.Reason == mark.Removed && t.CanDelete && t.Refusal != "" && (t.KeysOnly || !listed):
+			o.Remedy = mark.ByDismissal // the mark would otherwise print --delete-extra
+		case listed && (o.Remedy != mark.ByDeletes || !t.KeysOnly):
+			continue
+		case o.Remedy == "" && r.intended: // a snapshot would publish the omitted changes too
 			o.Remedy = mark.ByDismissal
 		}
 		found[m.Reason] = o

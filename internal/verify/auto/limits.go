@@ -68,7 +68,13 @@ func (c *charge) accounts(r *record) (used *usage, approved *int64) {
 
 func (c *charge) take(r *record, keys int64) {
 	used, approved := c.accounts(r)
-	c.automatic = max(0, keys-*approved)
+	var exempt int64
+	if r.Approval != nil && c.deletes {
+		exempt = r.Approval.Exempt.Deletes
+	} else if r.Approval != nil {
+		exempt = r.Approval.Exempt.Writes
+	}
+	c.automatic = max(0, keys-max(0, *approved-exempt))
 	*approved -= keys - c.automatic
 	used.add(c.automatic, c.time)
 }

@@ -112,7 +112,7 @@ func (s *Scheduler) Record(v repair.Verified) {
 	if equal && v.Absent == 0 {
 		s.cfg.Marks.Complete(v.Output, v.Through)
 	}
-	if v.Verdict != repair.Skipped && !v.StatusOnly {
+	if (v.Verdict != repair.Skipped || len(v.Obstacles) > 0) && !v.StatusOnly { // only the keys may have been compared
 		s.cfg.Marks.SetObstacles(v.Output, v.Through, v.Obstacles)
 	}
 }

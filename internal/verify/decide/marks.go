@@ -14,7 +14,7 @@ func (s *Situation) Keeps(m mark.Mark, d Decision) (string, Remedy) {
 		return s.Topic.Refusal, OtherMeans
 	case !has(open):
 		return s.keepsHidden(m)
-	case s.Topic.Refusal != "" && s.Topic.CanDelete && (m.Reason == mark.Removed || m.Reason == mark.Verify) && s.count(open&Deletes) == s.Found.Sum(open):
+	case s.Topic.Refusal != "" && s.endsByDeletes(m, open):
 		return s.Topic.Refusal, DeleteExtra
 	case s.Topic.Refusal != "" && has(^SetOf(Unsettled)):
 		return s.Topic.Refusal, OtherMeans
@@ -42,6 +42,14 @@ func (s *Situation) Keeps(m mark.Mark, d Decision) (string, Remedy) {
 		return "some rows have no record, and their records may have been lost", RepairAll
 	}
 	return "some keys are unknown", Inspect
+}
+
+// endsByDeletes reports whether deletes alone end m, without being half of a move.
+func (s *Situation) endsByDeletes(m mark.Mark, open Set) bool {
+	if !s.Topic.CanDelete || (s.mayHaveMoved() && s.Found.Sum(Absent) > 0) {
+		return false
+	}
+	return (m.Reason == mark.Removed || m.Reason == mark.Verify) && s.count(open&Deletes) == s.Found.Sum(open)
 }
 
 // keepsHidden is like Keeps for the hidden values that no ordinary repair removes.

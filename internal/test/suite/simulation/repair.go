@@ -68,7 +68,7 @@ func deleteExtra(w *world, marked map[string]defect) {
 		}
 	}
 	if tables := listRemedied(w, mark.ByDeletes); tables != nil {
-		w.trace.violate("mark after a repair", "--delete-extra did not end the marks of %v", tables)
+		w.trace.violate("mark after a repair", "--delete-extra did not end the marks of %v: %+v", tables, w.cluster.raft.marks())
 	}
 }
 
