@@ -63,8 +63,7 @@ func (a *alteration) changesInputs() bool {
 func (a *alteration) compareColumns(key []int, former formerColumns, isPublished func(column string) bool) (columns []string, keyChanged bool) {
 	for i, c := range a.after.Columns {
 		j, inKey := a.before.Column(c.Name), slices.Contains(key, i)
-		// A decimal is encoded without its point.
-		rescaled := inKey && j >= 0 && c.Type == schema.TypeDecimal && c.Scale > scale(&a.before.Columns[j])
+		rescaled := inKey && j >= 0 && widensEncoding(&a.before.Columns[j], &c)
 		renamed := j >= 0 && a.before.Columns[j].Name != c.Name // field names are case-sensitive
 		reused := j < 0 && former.precedes(a.before, c.Name)
 		if rescaled || (renamed || reused || a.differs(i, j)) && (inKey || isPublished(c.Name)) {
@@ -72,6 +71,15 @@ func (a *alteration) compareColumns(key []int, former formerColumns, isPublished
 		}
 	}
 	return columns, keyChanged
+}
+
+// widensEncoding reports whether equal values get other bytes. A decimal is encoded without its point, and
+// a BIT with the bytes of its whole length.
+func widensEncoding(from, to *schema.Column) bool {
+	if to.Type == schema.TypeBit {
+		return (max(to.Length, 1)+7)/8 != (max(from.Length, 1)+7)/8
+	}
+	return to.Type == schema.TypeDecimal && to.Scale > scale(from)
 }
 
 // compareFields is like compareColumns for a contract. A row that leaves its filter also leaves a key behind.

@@ -127,6 +127,7 @@ func TestDetector_Outputs(t *testing.T) {
 	f("ALTER TABLE t DROP a, ADD a INT", "t:values+key", "message.key.columns", "d.t:a")
 	f("ALTER TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (id, a)", "t:values+key")
 	f("ALTER TABLE g MODIFY id DECIMAL(9,2)", "g:values+key")
+	f("CREATE TABLE b (id BIT(3) PRIMARY KEY); INSERT INTO b; ALTER TABLE b MODIFY id BIT(10)", "b:values+key")
 	f("ALTER TABLE t ADD n UNKNOWN_TYPE; ALTER TABLE t ADD INDEX (a); ALTER TABLE t MODIFY a BIT", "t:values+key t:values+key")
 	f("CREATE TABLE n LIKE t; ALTER TABLE n ADD x INT NOT NULL; TRUNCATE n; RENAME TABLE n TO m", "")
 	f("CREATE TABLE n LIKE t; INSERT INTO n; ALTER TABLE n ADD x INT NOT NULL", "n:values")
@@ -143,8 +144,8 @@ func TestDetector_Outputs(t *testing.T) {
 	}
 	f(swap("ADD n INT UNIQUE, ADD UNIQUE (a, id)"), "")
 	f(swap("DROP a")+"; "+swap("ADD a INT"), "t:values")
-	f("CONSTRAINTS _t_new; CREATE TABLE _t_new (id INT PRIMARY KEY); ALTER TABLE _t_new ADD n INT; CONSTRAINTS _t_new; ALTER TABLE _t_new DROP FOREIGN KEY k; CONSTRAINTS _t_new", "false true false")
-	f("CREATE TABLE _t_new LIKE t; CONSTRAINTS _t_new", "false")
+	f("CONSTRAINTS _t_new; CREATE TABLE _t_new (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES u (id)); ALTER TABLE _t_new ADD n INT; CONSTRAINTS _t_new; ALTER TABLE _t_new DROP FOREIGN KEY k; CONSTRAINTS _t_new; DROP TABLE _t_new", "false true false")
+	f("CREATE TABLE _t_new LIKE t; CONSTRAINTS _t_new; DROP TABLE _t_new", "false")
 	f(swap("MODIFY a TINYINT"), "t:values")
 	f(swap("DROP a, ADD a INT"), "t:values")
 	f(swap("MODIFY s VARCHAR(9) COLLATE utf8mb4_unicode_ci"), "t:removed")

@@ -19,7 +19,9 @@ var (
 	automatic = phase{"automatic repair", true, oracle.CheckRepaired}
 	// oneRemedy follows each remedy, because a later one could hide its harm.
 	oneRemedy = phase{"a remedy", true, func(oracle.Comparison, oracle.Report) *oracle.Finding { return nil }}
-	remedies  = phase{"remedies", true, oracle.CheckRemedied}
+	// oneSnapshot is like oneRemedy for a snapshot, which repeats equal rows by design.
+	oneSnapshot = phase{"a snapshot as a remedy", true, oneRemedy.check}
+	remedies    = phase{"remedies", true, oracle.CheckRemedied}
 )
 
 // observation is the state of a family after a phase.
@@ -80,7 +82,10 @@ func (c *checker) checkTopics(o observation) {
 		c.compared[t.Name] = after
 		if o.repairs {
 			written := slices.DeleteFunc(slices.Clone(o.records), func(r *oracle.Record) bool { return r.Table != t.Name })
-			c.fail(o.phase, t.Name, cmp.Or(oracle.CheckHarmless(before, after), oracle.CheckNeeded(before, written)))
+			c.fail(o.phase, t.Name, oracle.CheckHarmless(before, after))
+			if o.name != oneSnapshot.name {
+				c.fail(o.phase, t.Name, oracle.CheckNeeded(before, written))
+			}
 		}
 		c.fail(o.phase, t.Name, o.check(after, o.report(t.Name)))
 	}

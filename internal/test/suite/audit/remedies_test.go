@@ -110,7 +110,10 @@ func (r *run) follow(p *procedure) {
 	if strings.HasPrefix(p.Command, "cdcd marks approve ") {
 		r.connector.awaitRepairs()
 	}
-	if !strings.HasPrefix(p.Command, "cdcd marks dismiss ") {
+	switch isSnapshot := func(step oracle.Step) bool { return strings.HasPrefix(step.Command, "cdcd snapshot ") }; {
+	case isSnapshot(oracle.Step{Command: p.Command}), slices.ContainsFunc(p.Steps, isSnapshot):
+		r.check(oneSnapshot)
+	case !strings.HasPrefix(p.Command, "cdcd marks dismiss "):
 		r.check(oneRemedy)
 	}
 }

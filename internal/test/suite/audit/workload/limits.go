@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -19,6 +20,7 @@ var limits = []struct {
 	{"the key does not identify a row", situation.hasInexactKey},
 	{"no unique index covers a custom key", situation.hasUnenforcedKey},
 	{"a virtual column depends on the writer's session", situation.logsOtherVirtualValue},
+	{"a decimal has more digits than its column", situation.overflowsDecimal},
 }
 
 // omits reports whether the new image of a row may lack the column.
@@ -64,6 +66,19 @@ func (s situation) hasUnenforcedKey() bool {
 	}
 	return s.after.CustomKey != nil && !slices.ContainsFunc(s.after.Indexes, func(ix sqlgen.Index) bool {
 		return ix.Unique && !slices.ContainsFunc(ix.Columns, isUnusable)
+	})
+}
+
+// overflowsDecimal reports whether MariaDB has copied a value into a narrower column of the same size. SELECT
+// then omits its leading digit.
+func (s situation) overflowsDecimal() bool {
+	return s.anyColumn(func(c *sqlgen.Column) bool {
+		var precision, scale int
+		_, err := fmt.Sscanf(c.ColumnType, "decimal(%d,%d)", &precision, &scale)
+		return err == nil && slices.ContainsFunc(s.after.Rows, func(r oracle.Row) bool {
+			whole, _, _ := strings.Cut(r[c.Name], ".")
+			return len(strings.TrimLeft(whole, "-0")) > precision-scale
+		})
 	})
 }
 
