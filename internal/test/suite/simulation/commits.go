@@ -32,7 +32,7 @@ func (m *commitMonitor) onCommit(s event.State) {
 	}
 	m.previous, m.letters = s.Position, s.DeadLetterTotal
 	causes := l.listUnlogged()
-	if previous.IsZero() || causes == nil || l.firstUndone() != 0 { // positions repeat after a restore
+	if previous.IsZero() || causes == nil || l.dismissing.Load() || l.firstUndone() != 0 { // positions repeat after a restore
 		return
 	}
 	from, through := l.progress.lastPassed(previous), l.progress.lastPassed(s.Position)

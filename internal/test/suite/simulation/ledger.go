@@ -24,6 +24,8 @@ const automatic = "automatic"
 
 // ledger holds the damage and the obligations of a run. It is safe for concurrent use.
 type ledger struct {
+	dismissing atomic.Bool // raft may lack marks whose dismissal is not admitted yet
+
 	journal  *journal
 	trace    *trace
 	progress *progress

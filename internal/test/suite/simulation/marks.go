@@ -145,6 +145,8 @@ func dismissMarks(w *world, _ arguments) {
 	}
 	ctx, cancel := context.WithTimeout(w.ctx, commandTimeout)
 	defer cancel()
+	w.ledger.dismissing.Store(true)
+	defer w.ledger.dismissing.Store(false)
 	cleared, err := recorder.Clear(ctx, mark.Selector{Through: math.MaxUint64}, "dismissal")
 	w.operator.print("dismissed marks", zap.Error(err))
 	for _, key := range cleared {
