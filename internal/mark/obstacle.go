@@ -2,6 +2,7 @@ package mark
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"cdcd/schema"
@@ -38,6 +39,9 @@ type topicUse struct {
 func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle {
 	removed := r.set.marks[Key{m.Output, Removed}].Obstacle.Remedy == ByDeletes
 	needsDeletes := traits.CanDelete && (m.Reason == Removed || m.Reason == Verify && (removed || m.Obstacle.Remedy == ByDeletes))
+	if needsDeletes && r.mayHaveNewKeys(m.Output) { // the command would delete the old keys of existing rows
+		needsDeletes, m.Obstacle = false, Obstacle{}
+	}
 	switch {
 	case needsDeletes && m.Obstacle.Remedy == ByDismissal: // a verification has found that they do not suffice
 		return Obstacle{cmp.Or(m.Unverifiable, m.Obstacle.Reason), ByDismissal}
@@ -62,6 +66,11 @@ func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle
 		return Obstacle{Reason: Clip(SharedKeys + m.Topic)}
 	}
 	return Obstacle{}
+}
+
+// mayHaveNewKeys reports whether an output has a mark with KeyChanged, or a dismissed one. The caller holds r.mu.
+func (r *Recorder) mayHaveNewKeys(o Output) bool {
+	return r.readGuard(rekeyedNote, o) > 0 || slices.ContainsFunc(Reasons(), func(reason Reason) bool { return r.set.marks[Key{o, reason}].KeyChanged })
 }
 
 // dependsOnConfiguration reports whether an edit of the connector can remove o.

@@ -77,3 +77,19 @@ func TestSetObstacles_KeepsLaterCause(t *testing.T) {
 		}
 	}
 }
+
+func TestRemedy_DeletesNoOldKeysAlone(t *testing.T) {
+	id := tableID("skips")
+	removed, moved := Of(Removed, id), Cause{Reason: Values, Tables: []schema.ID{id}, KeyChanged: true}
+	for _, causes := range [][]Cause{{removed, moved}, {moved, removed}} {
+		r := routes{"skips": {"skips", Traits{Unverifiable: "skips updates", CanDelete: true}}}.newRecorder(true)
+		for _, c := range causes {
+			r.Add(c, "cause")
+		}
+		for _, m := range r.List() {
+			if m.Remedy() != ByDismissal {
+				t.Errorf("got %s for %+v, want a dismissal", m.Remedy(), m)
+			}
+		}
+	}
+}

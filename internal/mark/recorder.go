@@ -157,6 +157,11 @@ func (r *Recorder) mark(marked []Output, m Mark, recurs bool) []Output {
 	if r.put(r.describe(m), true); m.Reason == Source {
 		r.setGuard(unprovenNote, m.Output, r.set.marks[m.Key])
 	}
+	for _, reason := range []Reason{Removed, Verify} { // their remedy depends on mayHaveNewKeys
+		if other, ok := r.set.marks[Key{m.Output, reason}]; ok && m.KeyChanged {
+			r.refresh(other)
+		}
+	}
 	return append(marked, m.Output)
 }
 
