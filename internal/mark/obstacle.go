@@ -40,7 +40,10 @@ func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle
 	removed := r.set.marks[Key{m.Output, Removed}].Obstacle.Remedy == ByDeletes
 	needsDeletes := traits.CanDelete && (m.Reason == Removed || m.Reason == Verify && (removed || m.Obstacle.Remedy == ByDeletes))
 	if needsDeletes && r.mayHaveNewKeys(m.Output) { // the command would delete the old keys of existing rows
-		needsDeletes, m.Obstacle = false, Obstacle{}
+		needsDeletes = false
+		if m.Obstacle.Remedy == ByDeletes {
+			m.Obstacle = Obstacle{}
+		}
 	}
 	switch {
 	case needsDeletes && m.Obstacle.Remedy == ByDismissal: // a verification has found that they do not suffice

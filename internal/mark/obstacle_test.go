@@ -93,3 +93,16 @@ func TestRemedy_DeletesNoOldKeysAlone(t *testing.T) {
 		}
 	}
 }
+
+func TestRemedy_KeepsRebuildAfterKeyChange(t *testing.T) {
+	r, o := routes{"a": {"a", Traits{CanDelete: true}}}.newRecorder(true), Output{Table: tableID("a")}
+	r.Add(Cause{Reason: Values, Outputs: []Output{o}, KeyChanged: true}, "cause")
+	r.Add(Of(Removed, o.Table), "cause")
+	rebuild := NeedsRebuild("reason", false)
+	r.SetObstacles(o, r.set.serial, map[Reason]Obstacle{Values: rebuild, Removed: rebuild})
+	for _, m := range r.List() {
+		if m.Remedy() != ByRebuild {
+			t.Errorf("got %s for %+v, want a rebuild", m.Remedy(), m)
+		}
+	}
+}
