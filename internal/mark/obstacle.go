@@ -41,7 +41,11 @@ func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle
 	needsDeletes := traits.CanDelete && (m.Reason == Removed || m.Reason == Verify && (removed || m.Obstacle.Remedy == ByDeletes))
 	if needsDeletes && r.mayHaveNewKeys(m.Output) { // the command would delete the old keys of existing rows
 		needsDeletes = false
-		if m.Obstacle.Remedy == ByDeletes {
+		switch {
+		case m.Obstacle.Remedy != ByDeletes:
+		case m.Unverifiable == "": // only the obstacle states that a repair is refused
+			m.Obstacle.Remedy = ByDismissal
+		default:
 			m.Obstacle = Obstacle{}
 		}
 	}
@@ -71,10 +75,14 @@ func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle
 	return Obstacle{}
 }
 
-// mayHaveNewKeys reports whether an output has a mark with KeyChanged, or a dismissed one. The caller holds r.mu.
+// mayHaveNewKeys reports whether a mark of an output, or a dismissed one, may have given rows other keys.
+// Only a verification knows whether a cascade reaches the key. The caller holds r.mu.
 func (r *Recorder) mayHaveNewKeys(o Output) bool {
-	return r.readGuard(rekeyedNote, o) > 0 || slices.ContainsFunc(Reasons(), func(reason Reason) bool { return r.set.marks[Key{o, reason}].KeyChanged })
+	return r.readGuard(rekeyedNote, o) > 0 || r.readGuard(movedNote, o) > 0 ||
+		slices.ContainsFunc(Reasons(), func(reason Reason) bool { return r.set.marks[Key{o, reason}].mayChangeKeys() })
 }
+
+func (m Mark) mayChangeKeys() bool { return m.KeyChanged || m.MayMoveKeys() }
 
 // dependsOnConfiguration reports whether an edit of the connector can remove o.
 func (o Obstacle) dependsOnConfiguration() bool {

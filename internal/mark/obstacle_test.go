@@ -81,7 +81,8 @@ func TestSetObstacles_KeepsLaterCause(t *testing.T) {
 func TestRemedy_DeletesNoOldKeysAlone(t *testing.T) {
 	id := tableID("skips")
 	removed, moved := Of(Removed, id), Cause{Reason: Values, Tables: []schema.ID{id}, KeyChanged: true}
-	for _, causes := range [][]Cause{{removed, moved}, {moved, removed}} {
+	cascade := Of(Cascade, id)
+	for _, causes := range [][]Cause{{removed, moved}, {moved, removed}, {removed, cascade}, {cascade, removed}} {
 		r := routes{"skips": {"skips", Traits{Unverifiable: "skips updates", CanDelete: true}}}.newRecorder(true)
 		for _, c := range causes {
 			r.Add(c, "cause")
@@ -94,15 +95,13 @@ func TestRemedy_DeletesNoOldKeysAlone(t *testing.T) {
 	}
 }
 
-func TestRemedy_KeepsRebuildAfterKeyChange(t *testing.T) {
-	r, o := routes{"a": {"a", Traits{CanDelete: true}}}.newRecorder(true), Output{Table: tableID("a")}
-	r.Add(Cause{Reason: Values, Outputs: []Output{o}, KeyChanged: true}, "cause")
-	r.Add(Of(Removed, o.Table), "cause")
-	rebuild := NeedsRebuild("reason", false)
-	r.SetObstacles(o, r.set.serial, map[Reason]Obstacle{Values: rebuild, Removed: rebuild})
-	for _, m := range r.List() {
-		if m.Remedy() != ByRebuild {
-			t.Errorf("got %s for %+v, want a rebuild", m.Remedy(), m)
+func TestRemedy_KeepsObstacleAfterKeyChange(t *testing.T) {
+	for found, want := range map[Obstacle]Remedy{NeedsRebuild("reason", false): ByRebuild, {ExcludedSources, ByDeletes}: ByDismissal} {
+		r, o := routes{"a": {"a", Traits{CanDelete: true}}}.newRecorder(true), Output{Table: tableID("a")}
+		r.Add(Cause{Reason: Removed, Outputs: []Output{o}, KeyChanged: true}, "cause")
+		r.SetObstacles(o, r.set.serial, map[Reason]Obstacle{Removed: found})
+		if m := r.List()[0]; m.Remedy() != want {
+			t.Errorf("got %s for %+v, want %s", m.Remedy(), m, want)
 		}
 	}
 }

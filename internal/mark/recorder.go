@@ -158,7 +158,7 @@ func (r *Recorder) mark(marked []Output, m Mark, recurs bool) []Output {
 		r.setGuard(unprovenNote, m.Output, r.set.marks[m.Key])
 	}
 	for _, reason := range []Reason{Removed, Verify} { // their remedy depends on mayHaveNewKeys
-		if other, ok := r.set.marks[Key{m.Output, reason}]; ok && m.KeyChanged {
+		if other, ok := r.set.marks[Key{m.Output, reason}]; ok && r.set.marks[m.Key].mayChangeKeys() {
 			r.refresh(other)
 		}
 	}

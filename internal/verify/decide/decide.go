@@ -136,12 +136,23 @@ func refuseNewKeys(s *Situation, d *Decision) (string, Remedy) {
 	return "", Inspect
 }
 
-// refuseHalfMove prevents the deletion of old keys without the new ones.
+// refuseHalfMove prevents the deletion of old keys without the new ones. If the configuration permits
+// only deletes, [Request.DeleteExtra] without [Request.Marked] remains as the operator's last resort.
 func refuseHalfMove(s *Situation, d *Decision) (string, Remedy) {
-	if s.deletesMovedKeys() && s.count(Absent&^d.Selected) > 0 && s.Topic.Refusal == "" {
-		return "rows may have moved to keys that have no record, and the repair would only delete their old keys", RepairAll
+	const reason = "rows may have moved to keys that have no record, and the repair would only delete their old keys"
+	switch {
+	case !s.deletesMovedKeys():
+	case s.Topic.Refusal == "" && s.count(Absent&^d.Selected) > 0:
+		return reason, RepairAll
+	case s.Topic.Refusal != "" && s.Request.Marked && s.mayLackNewKeys():
+		return reason + "; to delete them anyway, omit --marked, and then snapshot the table", OtherMeans
 	}
 	return "", Inspect
+}
+
+// mayLackNewKeys reports whether rows may have moved to keys that have no record.
+func (s *Situation) mayLackNewKeys() bool {
+	return s.mayHaveMoved() && (s.Topic.KeysOnly || s.Found.Sum(Adds) > 0)
 }
 
 // refuseForeignRecords protects the records that may belong to another row or another producer.

@@ -59,6 +59,7 @@ func requested(s *Situation)   { s.Request.All = true }
 func anonymous(s *Situation)   { s.Topic.Anonymous = true }
 func collides(s *Situation)    { s.Topic.Collides = true }
 func otherWriter(s *Situation) { s.Topic.OtherWriter = "evidence" }
+func keysOnly(s *Situation)    { s.Topic.KeysOnly = true }
 func overridden(s *Situation)  { s.Topic.Refusal, s.Topic.CanDelete = "override", true }
 func oldRecords(s *Situation) {
 	s.Guards.DoubtedKeys, s.Guards.DoubtedValues = time.Unix(1, 0), time.Unix(1, 0)
@@ -107,6 +108,11 @@ func TestDecide(t *testing.T) {
 	f("moved and dismissed, by marks", "run 3 50 0", "", Counts{Extra: 3, Omitted: 50}, inKey, dismissed, byMarks)
 	f("moved and dismissed, by name", "refuse 0 0 0", "only delete", Counts{Extra: 3, Omitted: 50}, inKey, dismissed, byName)
 	f("dismissed and unaddressable", "refuse 0 0 0", "keys have changed", Counts{Extra: 1, Missing: 1}, unaddressable(Counts{Extra: 1}), inKey, dismissed)
+	deleteMarked := manual(Request{Marked: true, DeleteExtra: true})
+	f("moved behind an override", "refuse 0 0 0", "omit --marked", Counts{Extra: 3, Omitted: 3}, marked(mark.Cascade), inKey, overridden, deleteMarked)
+	f("moved behind a filter", "refuse 0 0 0", "omit --marked", Counts{Extra: 3}, dismissed, inKey, overridden, keysOnly, deleteMarked)
+	f("not moved behind an override", "run 3 0 0", "", Counts{Extra: 3}, marked(mark.Cascade), inKey, overridden, deleteMarked)
+	f("moved, last resort", "run 3 0 0", "", Counts{Extra: 3, Omitted: 3}, marked(mark.Cascade), inKey, overridden, manual(Request{All: true, DeleteExtra: true}))
 	f("new keys, dismissed", "wait 3 3 0", "moved", Counts{Extra: 3, Omitted: 3}, func(s *Situation) { s.Dismissed.Keys = true })
 	f("renamed within a topic", "refuse 0 0 0", "keys have changed", Counts{Missing: 3}, rekeyed(mark.Incomplete), func(s *Situation) { s.Topic.OtherTables = true })
 	f("deleted among omitted", "run 3 0 0", "", Counts{Extra: 3, Omitted: 50}, removals(), inKey)
@@ -204,7 +210,7 @@ func TestKeeps_ClearsOnlyRefutedMarks(t *testing.T) {
 	f("anonymous tombstones", "[incomplete values verify]", plain, Counts{Unattributed: 1})
 	f("null key", "[incomplete values verify]", plain, Counts{Keyless: 1})
 	f("null key, new keys", "[verify]", newKeys, Counts{Keyless: 1})
-	f("only keys", "[removed verify]", plain, Counts{}, overridden, func(s *Situation) { s.Topic.KeysOnly = true })
+	f("only keys", "[removed verify]", plain, Counts{}, overridden, keysOnly)
 }
 
 func TestKeeps_NamesRemedyThatWorks(t *testing.T) {
@@ -228,6 +234,7 @@ func TestKeeps_NamesRemedyThatWorks(t *testing.T) {
 	f("unmappable keys", mark.ByRebuild, Counts{Extra: 1}, unaddressable(Counts{Extra: 1}), marked(mark.Removed))
 	f("refused values", mark.BySnapshot, Counts{Outdated: 1}, marked(mark.Values), overridden)
 	f("refused deletes", mark.ByDeletes, Counts{Extra: 1, Omitted: 1}, marked(mark.Removed), overridden)
+	f("refused move", mark.ByDismissal, Counts{Extra: 1}, marked(mark.Removed), dismissed, inKey, overridden, keysOnly)
 	f("refused cascade", mark.ByDismissal, Counts{Extra: 1, Cascaded: 1}, marked(mark.Cascade), overridden)
 	f("refused deletes", mark.ByDeletes, Counts{Extra: 1}, marked(mark.Verify), overridden)
 	f("renamed within a topic", mark.ByRebuild, Counts{Omitted: 3}, rekeyed(mark.Incomplete), func(s *Situation) { s.Topic.OtherTables = true })

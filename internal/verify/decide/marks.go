@@ -46,7 +46,7 @@ func (s *Situation) Keeps(m mark.Mark, d Decision) (string, Remedy) {
 
 // endsByDeletes reports whether deletes alone end m, without being half of a move.
 func (s *Situation) endsByDeletes(m mark.Mark, open Set) bool {
-	if !s.Topic.CanDelete || (s.mayHaveMoved() && s.Found.Sum(Absent) > 0) {
+	if !s.Topic.CanDelete || s.mayLackNewKeys() {
 		return false
 	}
 	return (m.Reason == mark.Removed || m.Reason == mark.Verify) && s.count(open&Deletes) == s.Found.Sum(open)

@@ -186,6 +186,22 @@ func TestMarks_DeleteExtraBehindFilter(t *testing.T) {
 	r.wantRecords(r.name, "defaulted", 8)
 }
 
+func TestMarks_DeleteExtraAfterMove(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, setup{})
+	f.createCounted(2, "parent")
+	f.exec("CREATE TABLE child (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES parent (id) ON UPDATE CASCADE)", "INSERT INTO child VALUES (1), (2)")
+	name := f.addConnector("a", map[string]string{"skipped.operations": "u"})
+	f.start()
+	f.exec("UPDATE parent SET id = 3 WHERE id = 1")
+	f.AwaitMarks(name, "child cascade")
+	deleteExtra := []string{name, f.db + ".child", "--repair", "--delete-extra", "--yes"}
+	f.command(append(deleteExtra, "--marked")...).wait().wantOutput("omit --marked")
+	f.wantRecords(name, "child", 2)
+	f.command(deleteExtra...).wait()
+	f.wantRecords(name, "child", 4)
+}
+
 func TestAuto_ExtraKeyAfterUnwrapping(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, setup{})
