@@ -145,7 +145,7 @@ func refuseHalfMove(s *Situation, d *Decision) (string, Remedy) {
 	case s.Topic.Refusal == "" && s.count(Absent&^d.Selected) > 0:
 		return reason, RepairAll
 	case s.Topic.Refusal != "" && s.Request.Marked && s.mayLackNewKeys():
-		return reason + "; to delete them anyway, omit --marked, and then snapshot the table", OtherMeans
+		return reason + "; to delete them anyway, omit --marked", OtherMeans
 	}
 	return "", Inspect
 }

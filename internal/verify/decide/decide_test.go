@@ -239,5 +239,6 @@ func TestKeeps_NamesRemedyThatWorks(t *testing.T) {
 	f("refused deletes", mark.ByDeletes, Counts{Extra: 1}, marked(mark.Verify), overridden)
 	f("renamed within a topic", mark.ByRebuild, Counts{Omitted: 3}, rekeyed(mark.Incomplete), func(s *Situation) { s.Topic.OtherTables = true })
 	f("hidden in retained keys", mark.ByDeletes, Counts{Retained: 1}, hiding, func(s *Situation) { s.Topic.HiddenRemoved, s.Topic.CanDelete = 1, true })
+	f("hidden among moved keys", mark.ByRebuild, Counts{Retained: 1, Omitted: 1}, hiding, dismissed, inKey, overridden, func(s *Situation) { s.Topic.HiddenRemoved = 1 })
 	f("hidden in old deletes", mark.ByRebuild, Counts{StrandedDelete: 1}, hiding)
 }

@@ -67,7 +67,7 @@ func (s *Situation) keepsHidden(m mark.Mark) (string, Remedy) {
 		return "old deletes in other partitions or encodings may contain hidden values", Rebuild
 	case s.Found[Keyless] > 0:
 		return "records without a usable key may contain hidden values", Rebuild
-	case t.HiddenRemoved > 0 && t.CanDelete:
+	case t.HiddenRemoved > 0 && t.CanDelete && (t.Refusal == "" || !s.mayLackNewKeys()):
 		return keeps(t.HiddenRemoved, "removed row"), DeleteExtra
 	case t.HiddenRemoved > 0:
 		return keeps(t.HiddenRemoved, "removed row"), Rebuild
