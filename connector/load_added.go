@@ -40,7 +40,8 @@ func (s *session) loadAddedDatabases(ctx context.Context, b *startPoint) error {
 		}
 		return s.out.storeTables(ctx, tables) // the session may end before they are committed, so the next one checks again
 	}
-	s.memory.databasesChecked = true
+	// The next session tries again, unless that would delay every start.
+	s.memory.databasesChecked = err == nil || errors.Is(limited.Err(), context.DeadlineExceeded)
 	return nil
 }
 

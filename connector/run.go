@@ -66,7 +66,7 @@ type memory struct {
 	unrecoverable map[schema.ID]bool // tables for which the server had no usable definition
 
 	delayed          bool // snapshot.delay.ms has elapsed for the next blocking snapshot
-	databasesChecked bool // a check for newly captured databases has found no tables
+	databasesChecked bool // a check for newly captured databases has found no tables, or timed out
 	markedRestore    bool // the current wait for a candidate has marked a restored primary
 }
 
