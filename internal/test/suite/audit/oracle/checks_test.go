@@ -120,6 +120,21 @@ func TestChecks_RepairsOfInexactValues(t *testing.T) {
 	}
 }
 
+func TestChecks_ReplacedColumn(t *testing.T) {
+	id, w := sqlgen.Column{Name: "id", DataType: "int"}, sqlgen.Column{Name: "w", DataType: "int", Nullable: true}
+	for want, versions := range map[Outcome][][]sqlgen.Column{Inexact: {{id, w}}, Right: {{id}, {id, w}}} {
+		tp, table := &Topic{}, newTable(Init, "int", "1:5")
+		publish(t, tp, "1:5")
+		compared := tp.Compare(table)
+		for _, table.Columns = range versions {
+			compared = tp.Compare(table)
+		}
+		if len(compared.find(want)) != 1 {
+			t.Errorf("%d statements: got %+v, want %s", len(versions), compared.keys, want)
+		}
+	}
+}
+
 // The valid values are those of docs/reference/types.md.
 func TestChecks_Values(t *testing.T) {
 	for _, c := range []struct {

@@ -10,6 +10,9 @@ import (
 type Topic struct {
 	live   map[slot]*Record
 	starts map[int32]int64 // the first offset of each partition that has not expired
+
+	columns  []string // those of the last comparison
+	replaced []string // the columns that disappeared while others appeared
 }
 
 // slot is the unit of compaction.
@@ -52,7 +55,7 @@ type Outcome string
 // The first three outcomes are not differences.
 const (
 	Right     Outcome = "right"
-	Inexact   Outcome = "inexact" // right, apart from values that the format does not preserve
+	Inexact   Outcome = "inexact" // right, apart from values that the format does not preserve, or that may have been renamed
 	Expired   Outcome = "expired" // retention has deleted the row's last record
 	Missing   Outcome = "missing"
 	Extra     Outcome = "extra"
@@ -79,6 +82,7 @@ type Comparison struct {
 // Compare compares each key. The result is empty for a table without a key.
 func (tp *Topic) Compare(t *Table) Comparison {
 	c, columns := Comparison{table: t, keys: map[string]result{}, expired: tp.starts != nil}, tp.chooseKey(t)
+	tp.followColumns(t)
 	if columns == nil {
 		return c
 	}
@@ -97,7 +101,7 @@ func (tp *Topic) Compare(t *Table) Comparison {
 		case len(records[key]) > 1:
 			c.keys[key] = result{outcome: Duplicate}
 		case len(records[key]) == 1:
-			c.keys[key] = compareRow(t, row, records[key][0])
+			c.keys[key] = tp.compareRow(t, row, records[key][0])
 		case expired[key]:
 			c.keys[key] = result{outcome: Expired}
 		default:
@@ -116,13 +120,37 @@ func (tp *Topic) chooseKey(t *Table) []string {
 	return records[0].key.names()
 }
 
+func (tp *Topic) followColumns(t *Table) {
+	var names []string
+	for _, c := range t.Columns {
+		names = append(names, c.Name)
+	}
+	if slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(tp.columns, name) }) {
+		tp.replaced = append(tp.replaced, tp.columns...)
+	}
+	tp.columns, tp.replaced = names, slices.DeleteFunc(tp.replaced, func(name string) bool { return slices.Contains(names, name) })
+}
+
+// mayBeRenamed reports whether a record has a value of a replaced column, and lacks a current one.
+// The definitions do not show whether that is the same column.
+func (tp *Topic) mayBeRenamed(after image, hidden string) bool {
+	isAbsent := func(name string) bool {
+		_, ok := after.fields[name]
+		return !ok && name != hidden
+	}
+	return slices.ContainsFunc(tp.replaced, func(name string) bool { return after.fields[name] != nil }) && slices.ContainsFunc(tp.columns, isAbsent)
+}
+
 // compareRow ignores the fields of dropped columns.
-func compareRow(t *Table, stored Row, r *Record) result {
+func (tp *Topic) compareRow(t *Table, stored Row, r *Record) result {
 	after := r.after
 	if _, ok := after.fields[t.Hidden]; ok {
 		return result{outcome: Different, detail: ": it has the hidden column " + t.Hidden}
 	}
 	published, outcome := after.decode(t), Right
+	if tp.mayBeRenamed(after, t.Hidden) {
+		outcome = Inexact
+	}
 	for _, c := range t.Columns {
 		switch want, got := stored.Quote(c.Name), published.Quote(c.Name); {
 		case c.Name == t.Hidden:
