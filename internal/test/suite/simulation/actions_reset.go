@@ -52,7 +52,7 @@ func signalPosition(w *world, args arguments) {
 func applyRemedy(w *world) bool {
 	reason := w.cluster.status().Reason()
 	if reason == nil {
-		return false
+		return enableWatermarks(w)
 	}
 	message := reason.Error()
 	s, ok := explainStop(w.trace, message)
@@ -82,6 +82,16 @@ func applyRemedy(w *world) bool {
 		w.trace.violate("stop without a remedy", "%s", message)
 		return false
 	}
+	return true
+}
+
+// enableWatermarks follows the advice of a backfill whose signal table an edit has removed, if there is one.
+func enableWatermarks(w *world) bool {
+	s, signals := w.cluster.settings, w.cluster.status().State.Signals
+	if signals == nil || len(signals.Backfill) == 0 || s.hasGTIDs() || s.hasSignalTable() {
+		return false
+	}
+	w.operator.edit("watermarks=on")
 	return true
 }
 
