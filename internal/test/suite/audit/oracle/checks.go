@@ -116,7 +116,7 @@ func CheckNeeded(before Comparison, written []*Record) *Finding {
 	if len(written) > 0 && !before.Differs() && !slices.ContainsFunc(written, before.isChangedBy) {
 		return NeedlessWrite.Failf("a repair repeated %d records of an equal topic", len(written))
 	}
-	if before.table.KeyColumns() == nil || len(before.find(Different, Inexact)) > 0 {
+	if before.table.KeyColumns() == nil || (before.oldKeys && before.live == 0) || len(before.find(Different, Inexact)) > 0 {
 		return nil
 	}
 	for _, r := range written {

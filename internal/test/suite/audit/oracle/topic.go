@@ -77,6 +77,7 @@ type Comparison struct {
 	keys    map[string]result
 	live    int // the keys in the topic
 	expired bool
+	oldKeys bool // the records have the keys from before an edit
 }
 
 // Compare compares each key. The result is empty for a table without a key.
@@ -86,6 +87,7 @@ func (tp *Topic) Compare(t *Table) Comparison {
 	if columns == nil {
 		return c
 	}
+	c.oldKeys = !slices.Equal(columns, t.KeyColumns())
 	records, expired := map[string][]*Record{}, map[string]bool{}
 	for _, r := range tp.live {
 		key := r.identify(t)
@@ -158,6 +160,8 @@ func (tp *Topic) compareRow(t *Table, stored Row, r *Record) result {
 			outcome = Inexact
 		case want == got && c.DataType == "float" && hasExcessDigits(after.fields[c.Name]):
 			outcome = Inexact
+		case want == got && isBoolean(after.fields[c.Name]) && Kind(&c) == "text":
+			outcome = Inexact
 		case want == got:
 		case t.Format.approximates(&c, stored[c.Name], published[c.Name]):
 			outcome = Inexact
@@ -168,6 +172,11 @@ func (tp *Topic) compareRow(t *Table, stored Row, r *Record) result {
 		}
 	}
 	return result{outcome: outcome, record: r}
+}
+
+func isBoolean(v any) bool {
+	_, ok := v.(bool)
+	return ok
 }
 
 // find returns the sorted keys that have one of the outcomes.

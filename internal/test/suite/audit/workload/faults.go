@@ -39,7 +39,9 @@ func Faults() (names []string) {
 func (s situation) changesEncoding() bool {
 	return s.anyKept(func(old, c *sqlgen.Column) bool {
 		wasLost := func(r oracle.Row) bool { return s.Format.Loses(old, r) && r[c.Name] != "" }
-		isUnnoticed := !s.changed[c.Name] || old.ColumnType == "bit(1)" || c.ColumnType == "bit(1)" // for cdcd verify, true equals 1
+		// For cdcd verify, true and 1.0 equal 1.
+		isBoolean := func(c *sqlgen.Column) bool { return c.ColumnType == "bit(1)" || c.ColumnType == "tinyint(1)" }
+		isUnnoticed := !s.changed[c.Name] || isBoolean(old) || isBoolean(c) || (isKind(old, "float", "double") && isKind(c, "integer"))
 		return isUnnoticed && s.Format.Encoding(old) != s.Format.Encoding(c) &&
 			(s.Format != oracle.Debezium || slices.ContainsFunc(s.before.Rows, wasLost))
 	})

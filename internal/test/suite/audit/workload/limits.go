@@ -52,7 +52,8 @@ func (s situation) hasInexactKey() bool {
 		if c == nil || c.IsGenerated() || !sqlgen.Keyable(c.DataType) {
 			return true
 		}
-		isInexact := isKind(c, "timestamp", "year", "uuid", "float", "double") || c.ColumnType == "tinyint(1)"
+		isInexact := isKind(c, "timestamp", "year", "uuid", "float", "double") || c.ColumnType == "tinyint(1)" ||
+			(c.Nullable && s.Format.Loses(c, oracle.Row{})) // a later write may store NULL
 		return s.Format != oracle.Init && (isInexact || slices.ContainsFunc(s.after.Rows, func(r oracle.Row) bool { return s.Format.Loses(c, r) }))
 	})
 }
