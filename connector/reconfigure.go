@@ -233,15 +233,12 @@ func (r *reconfiguration) handleAddedTables(ctx context.Context, lists string) e
 	if err := r.markReturned(ctx, slices.Concat(named, omitted)); err != nil {
 		return err
 	}
-	for _, id := range ids {
-		if !previous.Table(id) { // the history lists an untracked table as dropped, but its marks need a repair
-			delete(r.out.dropped, id)
-		}
-	}
 	if !r.cfg.Snapshot.NewTables { // after an error, the warning names only the tracked tables
 		if added, _ := routing.SelectAdded(r.cfg, previous.Table, ids); len(added) > 0 || err != nil {
 			r.log.Warn("the topics of added tables lack any existing rows; snapshot these tables", append(tableFields(added), zap.Error(err))...)
 			r.markUnpublished(ctx, added, "the table was added without a snapshot")
+			// The history lists an untracked table as dropped.
+			r.out.marks.SetUnknown(slices.DeleteFunc(added, func(id schema.ID) bool { return r.at.tracker.Table(id) != nil }))
 		}
 		return nil
 	}

@@ -292,6 +292,16 @@ func (r *Recorder) SetTable(id schema.ID, t *schema.Table) (before *schema.Table
 	return before
 }
 
+// SetUnknown gives [UnknownDefinition] to the marks of tables that exist, although the schema history lacks them.
+func (r *Recorder) SetUnknown(ids []schema.ID) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, m := range r.marksOf(ids...) {
+		m.Unverifiable, m.Topic, m.Dropped = UnknownDefinition, "", time.Time{}
+		r.refresh(m)
+	}
+}
+
 // ForgetDropped frees the given tables, unless they exist. Their marks still expire.
 func (r *Recorder) ForgetDropped(ids map[schema.ID]bool) {
 	r.mu.Lock()
