@@ -40,7 +40,9 @@ func (s situation) changesEncoding() bool {
 	return s.anyKept(func(old, c *sqlgen.Column) bool {
 		wasLost := func(r oracle.Row) bool { return s.Format.Loses(old, r) && r[c.Name] != "" }
 		// For cdcd verify, true and 1.0 equal 1.
-		isBoolean := func(c *sqlgen.Column) bool { return c.ColumnType == "bit(1)" || c.ColumnType == "tinyint(1)" }
+		isBoolean := func(c *sqlgen.Column) bool {
+			return c.ColumnType == "bit(1)" || (c.ColumnType == "tinyint(1)" && s.Format != oracle.Init)
+		}
 		isUnnoticed := !s.changed[c.Name] || isBoolean(old) || isBoolean(c) || (isKind(old, "float", "double") && isKind(c, "integer"))
 		return isUnnoticed && s.Format.Encoding(old) != s.Format.Encoding(c) &&
 			(s.Format != oracle.Debezium || slices.ContainsFunc(s.before.Rows, wasLost))
