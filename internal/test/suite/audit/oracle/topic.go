@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // Topic holds the records that compaction would keep. The zero value is an empty topic.
@@ -160,7 +161,7 @@ func (tp *Topic) compareRow(t *Table, stored Row, r *Record) result {
 			outcome = Inexact
 		case want == got && c.DataType == "float" && hasExcessDigits(after.fields[c.Name]):
 			outcome = Inexact
-		case want == got && isBoolean(after.fields[c.Name]) && Kind(&c) == "text":
+		case want == got && isBoolean(after.fields[c.Name]) && !strings.HasPrefix(t.Format.Encoding(&c).kind, "boolean"):
 			outcome = Inexact
 		case want == got:
 		case t.Format.approximates(&c, stored[c.Name], published[c.Name]):
