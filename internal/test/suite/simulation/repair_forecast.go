@@ -18,6 +18,8 @@ type forecast struct {
 	keepsKeys bool   // the operator wants the keys of removed rows
 	// keepsHidden means that such keys exist, and that their records may have values that are now hidden.
 	keepsHidden bool
+	// keepsKeyless means that the topic has keyless records, and that raft could not store the mark for their rebuild.
+	keepsKeyless bool
 }
 
 func forecastRepair(w *world, topic, table string) forecast {
@@ -28,6 +30,7 @@ func forecastRepair(w *world, topic, table string) forecast {
 		keepsKeys: s.keepsKeys(table),
 	}
 	f.keepsHidden = f.keepsKeys && w.ledger.wasTouched(table, []string{"hiding-edited"}) && listDifferences(w, topic, table)&extra != 0
+	f.keepsKeyless = w.trace.occurred("option", "level=1", "level=2", "level=3") && hasKeylessRecords(w, topic)
 	switch {
 	case !w.app.exists(table):
 		f.refusal = "no table"
@@ -60,7 +63,7 @@ func hasKeylessRecords(w *world, topic string) bool {
 // permits reports whether a row may still differ. An omitted row needs the same evidence as before the repair.
 func (f forecast) permits(a topicAudit, id int64, c rowCheck) bool {
 	switch d := lastOf(c.compareLast()).defect; {
-	case d == 0, f.keepsKeys && d == extra:
+	case d == 0, (f.keepsKeys || f.keepsKeyless) && d == extra:
 		return true
 	case f.omitsRows && c.records == nil:
 		_, violations := a.judge(id, c)
