@@ -124,10 +124,7 @@ func (tp *Topic) chooseKey(t *Table) []string {
 }
 
 func (tp *Topic) followColumns(t *Table) {
-	var names []string
-	for _, c := range t.Columns {
-		names = append(names, c.Name)
-	}
+	names := t.Names()
 	if slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(tp.columns, name) }) {
 		tp.replaced = append(tp.replaced, tp.columns...)
 	}

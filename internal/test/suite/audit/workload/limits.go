@@ -1,7 +1,6 @@
 package workload
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -74,9 +73,8 @@ func (s situation) hasUnenforcedKey() bool {
 // then omits its leading digit.
 func (s situation) overflowsDecimal() bool {
 	return s.anyColumn(func(c *sqlgen.Column) bool {
-		var precision, scale int
-		_, err := fmt.Sscanf(c.ColumnType, "decimal(%d,%d)", &precision, &scale)
-		return err == nil && slices.ContainsFunc(s.after.Rows, func(r oracle.Row) bool {
+		precision, scale := oracle.Size(c)
+		return isKind(c, "decimal") && slices.ContainsFunc(s.after.Rows, func(r oracle.Row) bool {
 			whole, _, _ := strings.Cut(r[c.Name], ".")
 			return len(strings.TrimLeft(whole, "-0")) > precision-scale
 		})
