@@ -153,8 +153,8 @@ lint-other:
 	shellcheck deploy/package/*.sh examples/shop/*.sh
 	$(MAKE) -C clients lint
 
-docs: ## write the generated pages of docs/reference
-	$(GO) test $$(git grep -l --untracked 'doctest\.Check(' -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u) -run '^TestDocs$$' -count=1 -rewrite
+docs: ## write the generated pages and tables of the manual
+	$(GO) test $$(git grep -l --untracked 'doctest\.Check' -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u) -run '^TestDocs$$' -count=1 -rewrite
 
 fmt: ## format the Go and Python files
 	$(TOOL) golangci-lint fmt

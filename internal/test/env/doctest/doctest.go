@@ -1,11 +1,13 @@
 // Package doctest keeps the generated pages under docs/ current. Each generator is a test named
-// TestDocs that calls [Check], and "make docs" runs those tests with -rewrite.
+// TestDocs that calls [Check] or [CheckTable], and "make docs" runs those tests with -rewrite.
 package doctest
 
 import (
 	"flag"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 
 	"cdcd/internal/health/manual"
@@ -17,7 +19,27 @@ var rewrite = flag.Bool("rewrite", false, "write the generated pages under docs/
 // followed by text. With -rewrite, it writes the page instead.
 func Check(t testing.TB, page, text string) {
 	t.Helper()
-	path, want := filepath.Join(Root(t), "docs", page), manual.GeneratedHeader+"\n"+text
+	compare(t, page, manual.GeneratedHeader+"\n"+text)
+}
+
+// CheckTable is like Check for one table of a handwritten page. The table's first line identifies it.
+func CheckTable(t testing.TB, page, table string) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(Root(t), "docs", page))
+	if err != nil {
+		t.Fatal(err)
+	}
+	header, _, _ := strings.Cut(table, "\n")
+	old := regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(header) + `\n(\|.*\n)*`)
+	if !old.Match(text) {
+		t.Fatalf("docs/%s has no table that starts with %s", page, header)
+	}
+	compare(t, page, old.ReplaceAllLiteralString(string(text), table))
+}
+
+func compare(t testing.TB, page, want string) {
+	t.Helper()
+	path := filepath.Join(Root(t), "docs", page)
 	if *rewrite {
 		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
