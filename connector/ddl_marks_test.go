@@ -13,6 +13,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/internal/test/env/fetch"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/tier"
@@ -122,10 +123,12 @@ func (m *markStream) pass(statements string) {
 	}
 }
 
+func (m *markStream) readBacklog() string { return m.marks.ReadNote(note.CascadeBacklog.Name) }
+
 // check runs statements, and compares the marks that have a new cause.
 func (m *markStream) check(statements, want string) {
 	m.t.Helper()
-	if m.pass(statements); !wait.Within(wait.Timeout, func() bool { return m.marks.Note("cascade-backlog") == "" }) {
+	if m.pass(statements); !wait.Within(wait.Timeout, func() bool { return m.readBacklog() == "" }) {
 		m.t.Fatalf("%s: the foreign keys were not read", statements)
 	}
 	var got []string
@@ -243,8 +246,8 @@ func TestMarks_LateDefinition(t *testing.T) {
 		for column, want := range map[string]string{"d": "", "id": "c:cascade"} {
 			limit(1)
 			m.pass(fmt.Sprintf("ALTER TABLE %s ADD new_%s INT; UPDATE %[1]s SET %[2]s = 2", root, column))
-			if note := m.marks.Note("cascade-backlog"); !strings.Contains(note, "unnamed") {
-				t.Errorf("got the backlog %q", note)
+			if backlog := m.readBacklog(); !strings.Contains(backlog, "unnamed") {
+				t.Errorf("got the backlog %q", backlog)
 			}
 			limit(99)
 			m.check("DO 0", want)
@@ -289,7 +292,7 @@ func TestMarks_LockedTable(t *testing.T) {
 	})
 	m.run(cfg, func() {
 		m.pass("UPDATE root SET v = 2; DELETE FROM root WHERE id = 1")
-		if m.marks.Note("cascade-backlog") == "" {
+		if m.readBacklog() == "" {
 			t.Error("the locked table was read")
 		}
 		_ = txn.Rollback()

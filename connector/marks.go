@@ -46,7 +46,11 @@ func (o *output) loadMarks(ctx context.Context, last *target.StateRecord) error 
 	if err := o.marks.Load(ctx); err != nil {
 		return err
 	}
-	return o.marks.Attach(ctx, o.backup, cmp.Or(last, &target.StateRecord{}).MarkStamp)
+	if err := o.marks.Attach(ctx, o.backup, cmp.Or(last, &target.StateRecord{}).MarkStamp); err != nil {
+		return err
+	}
+	o.marks.EvictUnreadable()
+	return nil
 }
 
 // trackTables passes the captured tables of a start point to the recorder.

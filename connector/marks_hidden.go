@@ -10,6 +10,7 @@ import (
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/hide/edit"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/schema"
 	"cdcd/sink/contract"
 )
@@ -18,8 +19,8 @@ import (
 // of the lists and contracts. The note is durable no earlier than the marks, so a crash only repeats them.
 func (r *reconfiguration) markHidden(ctx context.Context) error {
 	marks := r.out.marks
-	note := marks.Note(edit.NoteName)
-	change, err := edit.Find(ctx, r.cfg, r.recorder.Key, note)
+	rules := note.HidingRules.Get(marks)
+	change, err := edit.Find(ctx, r.cfg, r.recorder.Key, rules)
 	if err != nil {
 		return err
 	}
@@ -41,7 +42,7 @@ func (r *reconfiguration) markHidden(ctx context.Context) error {
 			marks.Add(mark.Cause{Reason: mark.Values, Outputs: outputs, Rekeys: changed}, mark.HidingEdit)
 		}
 	}
-	marks.SetNote(edit.NoteName, edit.Encode(r.cfg, r.recorder.Key, note))
+	note.HidingRules.Set(marks, edit.Encode(r.cfg, r.recorder.Key, rules))
 	return nil
 }
 

@@ -2,10 +2,8 @@ package connector
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 
 	"cdcd/connector/internal/routing"
@@ -13,6 +11,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/schema"
 	"cdcd/sink/contract"
 	"cdcd/sink/format"
@@ -21,34 +20,16 @@ import (
 	"cdcd/sink/transform"
 )
 
-// keyNotePrefix and an output name the note with the keyFormat of that output's last records.
-const keyNotePrefix = "key-format/"
-
-func keyNote(o mark.Output) string { return keyNotePrefix + o.String() }
-
-// damagedKeyNote names a flag: the output's topic was damaged, and has received no record since.
-func damagedKeyNote(o mark.Output) string { return "key-damaged/" + o.String() }
-
 // forgetKeys deletes the key format of a topic that has been empty since its damage, as after a rebuild.
 func forgetKeys(marks *mark.Recorder, o mark.Output) {
-	if marks.Note(damagedKeyNote(o)) != "" {
-		marks.SetNote(keyNote(o), "")
-		marks.SetNote(damagedKeyNote(o), "")
+	if note.KeyDamaged.Of(o).Get(marks) {
+		deleteKeyNotes(marks, o)
 	}
 }
 
-// keyFormat holds checksums of a topic's name and of sample keys. The zero value means unknown.
-type keyFormat struct{ topic, keys string }
-
-func (f keyFormat) String() string { return f.topic + " " + f.keys }
-
-// isNoted reports whether a note contains f for the table t. After DDL, a note also stores the previous version
-// and its format, because the stream may repeat that version's rows.
-func (f keyFormat) isNoted(note string, t *schema.Table) bool {
-	current, previous, _ := strings.Cut(note, ";")
-	number, former, _ := strings.Cut(previous, ";")
-	version, _ := strconv.ParseUint(number, 10, 64)
-	return f.String() == current || f.String() == former && t.Version <= schema.Version(version)
+func deleteKeyNotes(marks *mark.Recorder, o mark.Output) {
+	note.KeyFormat.Of(o).Delete(marks)
+	note.KeyDamaged.Of(o).Delete(marks)
 }
 
 // keyChecker marks the topics whose keys an edit of the key converter, the transforms or another property
@@ -80,17 +61,17 @@ func newKeyChecker(ctx context.Context, cfg format.Config, out *output) (*keyChe
 func (c *keyChecker) check(t *schema.Table) {
 	for _, o := range c.marks.Outputs(t.ID, mark.Values) {
 		// The repair of a damaged topic checks the keys too, and must not cause another mark.
-		awaitsRepair := c.marks.Note(damagedKeyNote(o)) != "" && c.marks.Has(mark.Key{Output: o, Reason: mark.Target})
+		awaitsRepair := note.KeyDamaged.Of(o).Get(c.marks) && c.marks.Has(mark.Key{Output: o, Reason: mark.Target})
 		c.checked.Store(o, true)
-		c.marks.SetNote(damagedKeyNote(o), "")
-		now, note := c.describe(t, o), c.marks.Note(keyNote(o))
-		if now == (keyFormat{}) || now.isNoted(note, t) {
+		note.KeyDamaged.Of(o).Delete(c.marks)
+		now, noted := c.describe(t, o), note.KeyFormat.Of(o).Get(c.marks)
+		if now == (note.Format{}) || noted.Contains(now, t.Version) {
 			continue
 		}
-		if strings.HasPrefix(note, now.topic+" ") && !awaitsRepair {
+		if noted.Current.Topic == now.Topic && !awaitsRepair {
 			c.marks.Add(mark.Cause{Reason: mark.Values, Outputs: []mark.Output{o}, Rekeys: true}, "the record keys have changed, as after an edit of the connector")
 		}
-		c.marks.SetNote(keyNote(o), now.String())
+		note.KeyFormat.Of(o).Set(c.marks, note.Formats{Current: now})
 	}
 }
 
@@ -100,14 +81,13 @@ func (c *keyChecker) follow(id schema.ID, before, after *schema.Table) {
 		if after == nil {
 			c.checked.Delete(o)
 		}
-		switch note := c.marks.Note(keyNote(o)); {
-		case note == "":
+		switch noted, exists := note.KeyFormat.Of(o).Lookup(c.marks); {
+		case !exists:
 		case after == nil:
-			c.marks.SetNote(keyNote(o), "")
-			c.marks.SetNote(damagedKeyNote(o), "")
+			deleteKeyNotes(c.marks, o)
 		case before != nil && len(after.Columns) > 0:
-			if old, now := c.describe(before, o), c.describe(after, o); old != now && old.isNoted(note, before) {
-				c.marks.SetNote(keyNote(o), fmt.Sprintf("%s;%d;%s", now, before.Version, old))
+			if old, now := c.describe(before, o), c.describe(after, o); old != now && noted.Contains(old, before.Version) {
+				note.KeyFormat.Of(o).Set(c.marks, note.Formats{Current: now, Previous: old, Until: before.Version})
 			}
 		}
 	}
@@ -120,26 +100,26 @@ func (c *keyChecker) rekeys(before, after *schema.Table) bool {
 		return false
 	}
 	old, now := c.describe(before, from), c.describe(after, to)
-	return old.topic == now.topic && old.keys != now.keys
+	return old.Topic == now.Topic && old.Keys != now.Keys
 }
 
 // adopt replaces the notes with the current formats. The topics must be empty, or have a mark that also
 // covers their keys.
 func (c *keyChecker) adopt(tables []*schema.Table) {
-	notes := c.marks.Notes(keyNotePrefix)
-	for name := range notes {
-		c.marks.SetNote(name, "")
+	existing := note.KeyFormat.Names(c.marks)
+	for name := range existing {
+		name.Delete(c.marks)
 	}
 	for _, t := range tables {
 		for _, o := range c.marks.Outputs(t.ID, mark.Values) {
-			if notes[keyNote(o)] != "" {
-				c.marks.SetNote(keyNote(o), c.describe(t, o).String())
+			if stored := note.KeyFormat.Of(o); existing[stored.Name] {
+				stored.Set(c.marks, note.Formats{Current: c.describe(t, o)})
 			}
 		}
 	}
 }
 
-func (c *keyChecker) describe(t *schema.Table, o mark.Output) keyFormat {
+func (c *keyChecker) describe(t *schema.Table, o mark.Output) note.Format {
 	for _, published := range c.contracts {
 		if published.Topic == o.Contract {
 			return c.describeContract(t, published)
@@ -147,16 +127,16 @@ func (c *keyChecker) describe(t *schema.Table, o mark.Output) keyFormat {
 	}
 	templates, err := c.records.Encoder.Templates(t)
 	if err != nil {
-		return keyFormat{}
+		return note.Format{}
 	}
 	row := layout.SampleRow(t, templates[0].Record)
 	branches := c.transforms.Explore(templates[0].Record, row, func([]shape.Value) error { return nil }).Branches
 	if len(branches) == 0 {
-		return keyFormat{}
+		return note.Format{}
 	}
 	r := branches[0]
 	if r.Key == nil || r.Key.IsNull() {
-		return keyFormat{topic: routing.Digest(r.Topic)}
+		return note.Format{Topic: routing.Digest(r.Topic)}
 	}
 	parts := []string{c.sampleKey(r.Topic, r.Key.Schema), printSample(r.Key, row)}
 	for _, i := range layout.Columns(r.Key) {
@@ -165,14 +145,14 @@ func (c *keyChecker) describe(t *schema.Table, o mark.Output) keyFormat {
 	if r.Partition != nil && !r.Partition.IsNull() {
 		parts = append(parts, samplePartitions(t, r.Partition, row)...)
 	}
-	return keyFormat{routing.Digest(r.Topic), routing.Digest(parts...)}
+	return note.Format{Topic: routing.Digest(r.Topic), Keys: routing.Digest(parts...)}
 }
 
-func (c *keyChecker) describeContract(t *schema.Table, published *contract.Contract) keyFormat {
+func (c *keyChecker) describeContract(t *schema.Table, published *contract.Contract) note.Format {
 	source := publish.SourceOf(published, t.ID)
 	columns, err := published.Bind(source, t)
 	if err != nil {
-		return keyFormat{}
+		return note.Format{}
 	}
 	key, _ := c.records.Encoder.ContractSchemas(published)
 	parts := []string{c.sampleKey(published.Topic, key)}
@@ -181,7 +161,7 @@ func (c *keyChecker) describeContract(t *schema.Table, published *contract.Contr
 			parts = append(parts, t.Columns[columns[i]].Name)
 		}
 	}
-	return keyFormat{routing.Digest(published.Topic), routing.Digest(parts...)}
+	return note.Format{Topic: routing.Digest(published.Topic), Keys: routing.Digest(parts...)}
 }
 
 // sampleKey returns a serialized key, or a substitute if it would contain an arbitrary schema id.

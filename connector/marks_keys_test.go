@@ -13,6 +13,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/internal/scope"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/internal/test/env/configtest"
 	"cdcd/schema"
 )
@@ -141,7 +142,7 @@ func TestKeyChecker(t *testing.T) {
 		if s.check(s.table()); (s.marks.Len() > 0) != want {
 			t.Errorf("%q %q: got the marks %v", statement, edit, s.marks.List())
 		}
-		return s.marks.Note(keyNote(mark.Output{Table: s.table().ID}))
+		return s.marks.ReadNote(note.KeyFormat.Of(mark.Output{Table: s.table().ID}).Name)
 	}
 	if got := f(false, ""); got != "1608 2a9c" {
 		t.Errorf("the stored note has changed to %q, so an upgrade would mark every topic", got)

@@ -3,7 +3,6 @@ package connector
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"hash/crc32"
 	"maps"
@@ -13,27 +12,20 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/internal/plan"
 	"cdcd/connector/internal/routing"
-	"cdcd/event"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/schema"
 )
-
-// noteFormerPosition returns the note for a reset that discards a position.
-func noteFormerPosition(p event.Position) map[string]string {
-	p.Prepared = nil
-	data, _ := json.Marshal(p) //nolint:errchkjson // the position was decoded from JSON
-	return mark.NoteUpdate(mark.FormerPositionNote, string(data)).Topics
-}
 
 // lacksFormerPosition reports whether a start at the end of the binlog replaces a position that the server
 // has not reached. The operator may have pointed the connector at another database.
 func (s *session) lacksFormerPosition(ctx context.Context) (bool, error) {
-	former, note := s.plan.Stored.Position, s.marks.Note(mark.FormerPositionNote)
-	if s.plan.Action != plan.Initialize || !s.marks.IsDurable() || former.IsZero() && note == "" {
-		return false, nil
-	}
+	former := s.plan.Stored.Position
 	if former.IsZero() {
-		_ = json.Unmarshal([]byte(note), &former) // no server has reached the zero position
+		former = note.FormerPosition.Get(s.marks)
+	}
+	if s.plan.Action != plan.Initialize || !s.marks.IsDurable() || former.IsZero() {
+		return false, nil
 	}
 	probe := serverProbe{translator{cfg: &s.cfg}, s.srv, s.info}
 	valid, err := probe.validPositions(ctx, false, former)
@@ -43,17 +35,13 @@ func (s *session) lacksFormerPosition(ctx context.Context) (bool, error) {
 	return len(valid) == 0, ctx.Err()
 }
 
-// omissionNote holds the result of describeOmission at the last start without a position, or at the first
-// one after an upgrade.
-const omissionNote = "snapshot-omits"
-
 const omitsNothing = "none"
 
 // noteStart updates the notes after a start is committed.
 func (s *session) noteStart() {
-	s.marks.SetNote(mark.FormerPositionNote, "")
-	if s.marks.Note(omissionNote) == "" {
-		s.marks.SetNote(omissionNote, describeOmission(s.cfg.Snapshot))
+	note.FormerPosition.Delete(s.marks)
+	if note.SnapshotOmits.Get(s.marks) == "" {
+		note.SnapshotOmits.Set(s.marks, describeOmission(s.cfg.Snapshot))
 	}
 }
 
@@ -74,14 +62,14 @@ func describeOmission(cfg config.SnapshotConfig) string {
 
 // hasOmittedRows reports whether the topics may lack rows that the current configuration would publish.
 func (s *session) hasOmittedRows() bool {
-	note := s.marks.Note(omissionNote)
-	return note != omitsNothing && note != describeOmission(s.cfg.Snapshot)
+	omitted := note.SnapshotOmits.Get(s.marks)
+	return omitted != omitsNothing && omitted != describeOmission(s.cfg.Snapshot)
 }
 
 // markCreated is like markUsed for the tables that the stream has created. It ignores the records since
 // the start of the history, which a replayed statement also finds.
 func (s *session) markCreated(ctx context.Context, created map[schema.ID]*schema.Table) error {
-	start := s.marks.HistoryStart()
+	start := note.HistoryStart.Get(s.marks)
 	if len(created) == 0 || start.IsZero() {
 		return nil
 	}

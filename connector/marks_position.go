@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"time"
 
 	"cdcd/binlog"
@@ -12,6 +11,7 @@ import (
 	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/internal/position"
 	"cdcd/retry"
 	"cdcd/schema"
@@ -20,17 +20,13 @@ import (
 
 // Marks returns the marks and notes to store before a planned reset.
 func (s Offsets) Marks(plan ResetPlan) mark.Update {
-	u := mark.Update{Put: s.listMarks(plan), Topics: map[string]string{}}
+	u := mark.NewUpdate(s.listMarks(plan)...)
 	if last := s.lastState().Position; len(u.Put) > 0 && plan.State.Position.IsZero() && !last.IsZero() {
-		u.Topics = noteFormerPosition(last)
+		last.Prepared = nil
+		note.FormerPosition.Set(&u, last)
 	}
 	if toKafka := plan.State.N == 0; toKafka && s.kafkaState().Schema < s.Raft.Tables { // each edit adds a version
-		maps.Copy(u.Topics, mark.NoteUpdate(mark.RestoredBackupNote, "1").Topics)
-	}
-	for _, m := range u.Put {
-		if m.Reason == mark.Source {
-			maps.Copy(u.Topics, mark.UnprovenUpdate(m).Topics)
-		}
+		note.RestoredBackup.Set(&u, true)
 	}
 	return u
 }
@@ -144,7 +140,7 @@ func (s *session) markNewPosition(ctx context.Context, b *startPoint) error {
 	stored := s.plan.Stored
 	if s.plan.Action == plan.Initialize {
 		s.keys.adopt(b.tracker.Tables())
-		s.marks.SetNote(omissionNote, describeOmission(s.cfg.Snapshot))
+		note.SnapshotOmits.Set(s.marks, describeOmission(s.cfg.Snapshot))
 	}
 	switch {
 	case s.plan.Action != plan.Initialize:
@@ -156,7 +152,7 @@ func (s *session) markNewPosition(ctx context.Context, b *startPoint) error {
 		limited, cancel := context.WithTimeout(ctx, usedCheckTimeout)
 		defer cancel()
 		if s.markUsed(limited, b.tracker) != nil && ctx.Err() == nil {
-			s.marks.SetNote(usedCheckNote, "due")
+			note.UsedTopics.Set(s.marks, true)
 			if !s.marks.IsDurable() {
 				s.log.Warn("cannot check the topics for older records yet; if they had records, run cdcd verify --repair after the snapshot")
 			}
@@ -170,11 +166,8 @@ func (s *session) markNewPosition(ctx context.Context, b *startPoint) error {
 }
 
 // A first start stores its position even if Kafka is unavailable. After usedCheckTimeout, it leaves
-// usedCheckNote, and markUsed precedes the first record instead.
-const (
-	usedCheckTimeout = 2 * time.Second
-	usedCheckNote    = "used-topics"
-)
+// [note.UsedTopics], and markUsed precedes the first record instead.
+const usedCheckTimeout = 2 * time.Second
 
 func (s *session) listOutputs(tracker *schema.Tracker) (outputs []mark.Output) {
 	for _, t := range tracker.Tables() {
@@ -193,14 +186,14 @@ func (s *session) markUsed(ctx context.Context, tracker *schema.Tracker) error {
 	if err == nil {
 		s.marks.Add(mark.Cause{Reason: mark.Skipped, Outputs: used}, "the topic had records before the connector's first start, so it may lack later deletes")
 		s.marks.Distrust(used)
-		s.marks.SetNote(usedCheckNote, "")
+		note.UsedTopics.Delete(s.marks)
 	}
 	return err
 }
 
 // newUsedCheck returns [pipeline.Config.BeforeDelivery], which is nil unless markUsed was postponed.
 func (s *session) newUsedCheck() func(context.Context) error {
-	if s.marks.Note(usedCheckNote) == "" {
+	if !note.UsedTopics.Get(s.marks) {
 		return nil
 	}
 	tracker := newTracker(s.info) // the stream changes the session's

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -18,6 +17,7 @@ import (
 	"cdcd/connector/internal/routing"
 	"cdcd/connector/internal/scope"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/schema"
 )
 
@@ -59,18 +59,17 @@ func (o *output) openWatch(ctx context.Context, cfg *config.Config) {
 	})
 }
 
-// markDamaged adds a cause, and sets damagedKeyNote for the outputs that the session does not write to yet.
+// markDamaged adds a cause, and sets [note.KeyDamaged] for the outputs that the session does not write to yet.
 func (o *output) markDamaged(c mark.Cause, cause string) {
 	o.marks.Add(c, cause)
 	for _, damaged := range c.Outputs {
-		if _, writes := o.checked.Load(damaged); !writes && o.marks.Note(keyNote(damaged)) != "" {
-			o.marks.SetNote(damagedKeyNote(damaged), "1")
+		_, writes := o.checked.Load(damaged)
+		_, hasKeys := note.KeyFormat.Of(damaged).Lookup(o.marks)
+		if hasKeys && !writes {
+			note.KeyDamaged.Of(damaged).Set(o.marks, true)
 		}
 	}
 }
-
-// damagedNotePrefix and a topic name the note of damage that no output has claimed.
-const damagedNotePrefix = "damaged/"
 
 // noteUnclaimed remembers the damaged topics that an uncommitted configuration lacks. If the edit is
 // reverted, no other mark covers them.
@@ -88,7 +87,7 @@ func (o *output) noteUnclaimed(topics *routing.Topics, tables []*schema.Table, n
 	}
 	for _, name := range names {
 		if !claimed[name] {
-			o.marks.SetNote(damagedNotePrefix+name, "1")
+			note.Damaged.Of(name).Set(o.marks, true)
 		}
 	}
 }
@@ -96,8 +95,8 @@ func (o *output) noteUnclaimed(topics *routing.Topics, tables []*schema.Table, n
 // markUnclaimed applies the notes of noteUnclaimed to the configuration of a start.
 func (s *session) markUnclaimed(ctx context.Context, b *startPoint) error {
 	var names []string
-	for note := range s.marks.Notes(damagedNotePrefix) {
-		names = append(names, strings.TrimPrefix(note, damagedNotePrefix))
+	for name := range note.Damaged.All(s.marks) {
+		names = append(names, name)
 	}
 	if len(names) == 0 {
 		return nil
@@ -112,7 +111,7 @@ func (s *session) markUnclaimed(ctx context.Context, b *startPoint) error {
 		return nil
 	}
 	for _, name := range names {
-		s.marks.SetNote(damagedNotePrefix+name, "")
+		note.Damaged.Of(name).Delete(s.marks)
 	}
 	return nil
 }

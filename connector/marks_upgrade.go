@@ -4,24 +4,22 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/internal/routing"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 )
 
 // The schema history has no lists below level 3, and release 0.3 recorded no routing. Only a start adds
 // them, but an edit may precede the first start after finalize. A note then has the configuration that
 // the edit replaces. A running connector writes it at finalize, and the edit writes it for any other.
 
-const (
-	previousConfigNote = "previous-config"
-	maxNotedBytes      = 64 << 10
-)
+const maxNotedBytes = 64 << 10
 
-// encodeNote returns the value of previousConfigNote.
+// encodeNote returns the value of [note.PreviousConfig].
 func encodeNote(recorder routing.Recorder) string {
 	cfg := *recorder.Config
 	cfg.Snapshot.NewTables = false // Encode then stores digests instead of failing
 	recorder.Config, recorder.MaxBytes = &cfg, maxNotedBytes
-	note, _ := recorder.Encode(new(recorder.NewRecord(routing.Record{})))
-	return note
+	encoded, _ := recorder.Encode(new(recorder.NewRecord(routing.Record{})))
+	return encoded
 }
 
 // NoteReplaced returns an update of the connector's marks that must be stored before an edit of its lists
@@ -29,26 +27,28 @@ func encodeNote(recorder routing.Recorder) string {
 // already detect the edit. It uses only History, Key, Stored and the name of Config.
 func (c TopicChange) NoteReplaced(marks *mark.Set, parseReplaced func() (config.Config, error)) mark.Update {
 	recorder := routing.Recorder{Config: &c.Config, Key: c.Key, Durable: true}
-	if marks.Note(previousConfigNote) != "" || recorder.Decode(recordedAt(c.History, c.Stored.Schema).lists).IsComplete() {
+	if note.PreviousConfig.Get(marks) != "" || recorder.Decode(recordedAt(c.History, c.Stored.Schema).lists).IsComplete() {
 		return mark.Update{}
 	}
-	replaced, err := parseReplaced()
-	if err != nil {
-		return mark.NoteUpdate(previousConfigNote, routing.UnknownChange)
+	encoded := routing.UnknownChange
+	if replaced, err := parseReplaced(); err == nil {
+		recorder.Config = &replaced
+		encoded = encodeNote(recorder)
 	}
-	recorder.Config = &replaced
-	return mark.NoteUpdate(previousConfigNote, encodeNote(recorder))
+	var u mark.Update
+	note.PreviousConfig.Set(&u, encoded)
+	return u
 }
 
 // completeRecord adds the parts that a record of the schema history lacks.
 func (r *reconfiguration) completeRecord(recorded routing.Record) routing.Record {
 	if recorded.IsComplete() {
 		if !r.at.reconfigured { // otherwise the record may not be committed yet
-			r.out.marks.SetNote(previousConfigNote, "")
+			note.PreviousConfig.Delete(r.out.marks)
 		}
 		return recorded
 	}
-	noted := r.recorder.Decode(r.out.marks.Note(previousConfigNote))
+	noted := r.recorder.Decode(note.PreviousConfig.Get(r.out.marks))
 	if recorded.Lists != "" && recorded.Lists != routing.UnknownLists {
 		noted.Lists, noted.ListsDigest = recorded.Lists, ""
 	}

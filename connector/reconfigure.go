@@ -16,6 +16,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/offsets"
 	"cdcd/schema"
 )
@@ -173,7 +174,7 @@ func (r *reconfiguration) skipUnpublished() {
 func (r *reconfiguration) applyLists(ctx context.Context) error {
 	if !r.recordsLists {
 		if _, clustered := r.out.store.(Clustered); clustered {
-			r.out.marks.SetNote(previousConfigNote, encodeNote(r.recorder))
+			note.PreviousConfig.Set(r.out.marks, encodeNote(r.recorder))
 		}
 		return nil
 	}

@@ -20,6 +20,7 @@ import (
 	"cdcd/internal/base/panics"
 	"cdcd/internal/hide/edit"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/offsets"
 )
 
@@ -88,16 +89,18 @@ func (c configChange) noteHiding(ctx context.Context, to registry) error {
 	if c.level < offsets.Level4 || c.previous == nil || c.stored.Schema == 0 || !slices.ContainsFunc(property.Changes(c.previous, c.props), edit.IsProperty) {
 		return nil
 	}
-	var note string
-	to.Read(func(s *offsets.State) { note = s.Marks(c.name).Note(edit.NoteName) })
-	if note != "" {
+	var rules string
+	to.Read(func(s *offsets.State) { rules = note.HidingRules.Get(s.Marks(c.name)) })
+	if rules != "" {
 		return nil
 	}
-	note = edit.UnknownNote
+	rules = edit.UnknownNote
 	if previous, err := c.parsePrevious(edit.IsProperty); err == nil {
-		note = edit.Encode(&previous, c.key, "")
+		rules = edit.Encode(&previous, c.key, "")
 	}
-	return to.Apply(ctx, offsets.UpdateMarks{Connector: c.name, Update: mark.NoteUpdate(edit.NoteName, note)})
+	var update mark.Update
+	note.HidingRules.Set(&update, rules)
+	return to.Apply(ctx, offsets.UpdateMarks{Connector: c.name, Update: update})
 }
 
 // addedTables returns the newly captured tables whose existing rows would not be published, and

@@ -13,6 +13,7 @@ import (
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/mark/note"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/offsets"
 )
@@ -51,7 +52,7 @@ func TestSubmit_AddedTablesWithoutServer(t *testing.T) {
 func TestEdit_NotesUnrecordedConfig(t *testing.T) {
 	for _, via := range []string{"file", "REST"} {
 		node, dir := singleNode(t), t.TempDir()
-		edit := func(prefix string) (note string) {
+		edit := func(prefix string) (noted string) {
 			t.Helper()
 			props := shopWith(property.Map{"topic.prefix": prefix})
 			var err error
@@ -66,8 +67,8 @@ func TestEdit_NotesUnrecordedConfig(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			node.Read(func(s *offsets.State) { note = s.Marks("paused").Note("previous-config") })
-			return note
+			node.Read(func(s *offsets.State) { noted = note.PreviousConfig.Get(s.Marks("paused")) })
+			return noted
 		}
 		if first, second, third := edit("first"), edit("second"), edit("third"); first != "" || !strings.Contains(second, "first") || third != second {
 			t.Errorf("%s: the notes are %q, %q and %q; want none, and then the first prefix twice", via, first, second, third)

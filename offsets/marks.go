@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 )
 
 // UpdateMarks changes the list of a connector's topics that may differ from their tables. It requires
@@ -11,7 +12,7 @@ import (
 type UpdateMarks struct {
 	Connector string      `json:"connector"`
 	Update    mark.Update `json:"update"`
-	// Session is the sender's session, if it has one. An earlier session cannot change the guards of repairs.
+	// Session is the sender's session, if it has one. [note.Fence] restricts the notes of an earlier one.
 	Session SessionID `json:"session,omitempty"`
 }
 
@@ -28,7 +29,7 @@ func (s *State) updateMarks(c UpdateMarks) error {
 		return fmt.Errorf("%w: %s", ErrUnknownConnector, c.Connector)
 	}
 	if c.Session != 0 && c.Session < conn.session.ID {
-		c.Update = c.Update.WithoutGuards()
+		c.Update.Topics = note.FenceLevel4(c.Update.Topics)
 	}
 	conn.marks.Apply(c.Update)
 	return nil

@@ -3,6 +3,7 @@ package offsets
 import (
 	"bytes"
 	"errors"
+	"maps"
 	"reflect"
 	"testing"
 	"time"
@@ -42,14 +43,20 @@ func TestUpdateMarks_Codec(t *testing.T) {
 	}
 }
 
-func TestUpdateMarks_OutdatedOwnerKeepsGuards(t *testing.T) {
-	guard := mark.Output{Contract: "orders"}.NoteName(mark.VerifyNote)
-	set := func(id SessionID, name, value string) Command {
-		return UpdateMarks{Connector: "c", Session: id, Update: mark.NoteUpdate(name, value)}
+// At level 4, raft must make the same decisions as the nodes of release 0.4.
+func TestUpdateMarks_OutdatedSession(t *testing.T) {
+	set := func(id SessionID, entries map[string]string) Command {
+		return UpdateMarks{Connector: "c", Session: id, Update: mark.Update{Topics: entries}}
 	}
-	marks := play(t, SetLevel{Level4}, session("c", 1, 1), session("c", 2, 1), set(2, guard, "new"), set(1, guard, "old"), set(1, "other", "old")).Marks("c")
-	if marks.Note(guard) != "new" || marks.Note("other") != "old" {
-		t.Errorf("got the notes %v", marks.Notes(""))
+	current := map[string]string{"/verify-since": "new", "/omitted/all": "1", "/used-topics": "due", "/hiding-rules": "new", "topic": "new"}
+	outdated := map[string]string{"/verify-since": "old", "/omitted/all": "", "/used-topics": "", "/hiding-rules": "old", "topic": "old", "/unproven/all": "7"}
+	for level, want := range map[Level]map[string]string{
+		Level4: {"/verify-since": "new", "/hiding-rules": "old", "topic": "old"},
+	} {
+		s := play(t, SetLevel{level}, session("c", 1, 1), session("c", 2, 1), set(2, current), set(1, outdated))
+		if got := s.Marks("c").Export().Topics; !maps.Equal(got, want) {
+			t.Errorf("level %d: got %v, want %v", level, got, want)
+		}
 	}
 }
 

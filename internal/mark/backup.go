@@ -70,9 +70,9 @@ func encodePages(s *Set, u *Update) map[int][]byte {
 			page.Put = append(page.Put, m)
 		}
 	}
-	for name, identity := range s.topics {
+	for name, value := range s.entries() {
 		if page := pages[pageOf(name)]; page != nil {
-			page.Topics[name] = identity
+			page.Topics[name] = value
 		}
 	}
 	encoded := map[int][]byte{}

@@ -25,7 +25,7 @@ func TestFixCommand(t *testing.T) {
 		{Mark{Key: values, Unverifiable: Outbox}, dismiss + "--reason values"},
 		{Mark{Key: values, Unverifiable: "Pulsar", KeyChanged: true}, dismiss + "--reason values"},
 		{Mark{Key: values, Unverifiable: "dropped", Dropped: time.Now()}, dismiss + "--reason values"},
-		{Mark{Key: Key{Output{output.Table, "v1"}, Removed}, Unverifiable: Keyless}, dismiss + "--contract v1 --reason removed"},
+		{Mark{Key: Key{Output{Table: output.Table, Contract: "v1"}, Removed}, Unverifiable: Keyless}, dismiss + "--contract v1 --reason removed"},
 	} {
 		if got := tc.m.FixCommand("my shop"); got != tc.want {
 			t.Errorf("got  %s\nwant %s", got, tc.want)

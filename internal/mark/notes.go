@@ -1,64 +1,83 @@
 package mark
 
 import (
-	"strings"
+	"time"
 
-	"cdcd/schema"
+	"go.uber.org/zap"
+
+	"cdcd/internal/mark/note"
 )
 
-// notePrefix distinguishes the notes in [Update.Topics], because no Kafka topic has a slash in its name.
-const notePrefix = "/"
+// ReadNote implements [note.Reader].
+func (s *Set) ReadNote(n note.Name) string { return s.notes.ReadNote(n) }
 
-// SetNote stores a short fact that a later session needs to detect a cause. It is durable before the
-// next commit, and no earlier than the marks that precede it. "" deletes it.
-func (s *storage) SetNote(name, value string) { s.SetTopic(notePrefix+name, value) }
+// ListNotes implements [note.Reader].
+func (s *Set) ListNotes() []note.Name { return s.notes.ListNotes() }
 
-// Note returns a value of SetNote.
-func (s *storage) Note(name string) string {
+// WriteNote implements [note.Writer].
+func (u *Update) WriteNote(n note.Name, value string) {
+	if u.Topics == nil {
+		u.Topics = map[string]string{}
+	}
+	u.Topics[n.String()] = value
+}
+
+// ReadNote implements [note.Reader].
+func (s *storage) ReadNote(n note.Name) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.set.Note(name)
+	return s.set.ReadNote(n)
 }
 
-// Note returns a value of [Recorder.SetNote].
-func (s *Set) Note(name string) string { return s.topics[notePrefix+name] }
-
-// NoteUpdate is like [Recorder.SetNote], for a caller without a recorder.
-func NoteUpdate(name, value string) Update {
-	return Update{Topics: map[string]string{notePrefix + name: value}}
-}
-
-// Notes returns the notes whose names have a prefix.
-func (s *storage) Notes(prefix string) map[string]string {
+// ListNotes implements [note.Reader].
+func (s *storage) ListNotes() []note.Name {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.set.Notes(prefix)
+	return s.set.ListNotes()
 }
 
-// Notes returns the notes whose names have a prefix.
-func (s *Set) Notes(prefix string) map[string]string {
-	notes := map[string]string{}
-	for key, value := range s.topics {
-		if name, ok := strings.CutPrefix(key, notePrefix); ok && strings.HasPrefix(name, prefix) {
-			notes[name] = value
-		}
-	}
-	return notes
+// WriteNote implements [note.Writer]. The change is durable before the next commit, and no earlier than
+// the marks that precede it.
+func (s *storage) WriteNote(n note.Name, value string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.setEntry(n.String(), value)
 }
 
-// CountRead records that a snapshot reads a table beside the stream.
-func (r *Recorder) CountRead(id schema.ID) {
-	if r == nil {
-		return
-	}
+// lockedNotes is the [note.Store] of a caller that holds storage.mu.
+type lockedNotes struct {
+	*Set
+
+	storage *storage
+}
+
+func (s *storage) locked() lockedNotes { return lockedNotes{&s.set, s} }
+
+func (l lockedNotes) WriteNote(n note.Name, value string) { l.storage.setEntry(n.String(), value) }
+
+// Evict deletes a note that is still needed, and sets the mark that its kind declares.
+func (r *Recorder) Evict(n note.Name) {
+	loss, o := n.Loss()
+	r.cfg.Logger.Info("discarded a note", zap.Stringer("note", n))
+	m := Mark{Key: Key{o, Reason(loss)}, Cause: Clip("cdcd has lost its note " + n.String()), Time: time.Now().UTC()}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.reads[id]++
+	n.Delete(r.locked()) // first, because the mark may replace a guard
+	switch {
+	case loss == note.Harmless:
+	case o.IsAll() && r.tables != nil:
+		r.logMarked(m, r.markTables(nil, m, r.listExisting()))
+	default:
+		r.logMarked(m, r.mark(nil, m, false))
+	}
+	if loss == note.MarksSource && o.IsAll() { // the mark omits the tables that do not exist yet
+		beginHistory(r.locked())
+	}
 }
 
-// Reads returns a number that grows whenever a snapshot or a repair may publish rows of a table.
-func (r *Recorder) Reads(id schema.ID) int {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.reads[id] + r.reads[schema.ID{}]
+// EvictUnreadable calls Evict for each note that cannot be decoded. A session calls it before it reads any.
+func (r *Recorder) EvictUnreadable() {
+	for _, n := range note.FindUnreadable(r) {
+		r.Evict(n)
+	}
 }

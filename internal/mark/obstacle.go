@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"cdcd/internal/mark/note"
 	"cdcd/schema"
 )
 
@@ -78,7 +79,7 @@ func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle
 // mayHaveNewKeys reports whether a mark of an output, or a dismissed one, may have given rows other keys.
 // Only a verification knows whether a cascade reaches the key. The caller holds r.mu.
 func (r *Recorder) mayHaveNewKeys(o Output) bool {
-	return r.readGuard(rekeyedNote, o) > 0 || r.readGuard(movedNote, o) > 0 ||
+	return r.readGuard(note.Rekeyed, o) > 0 || r.readGuard(note.Moved, o) > 0 ||
 		slices.ContainsFunc(Reasons(), func(reason Reason) bool { return r.set.marks[Key{o, reason}].mayChangeKeys() })
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/internal/mark/note"
 	"cdcd/schema"
 )
 
@@ -90,7 +91,7 @@ func (r *Recorder) Add(c Cause, text string) {
 		}
 	}
 	for i := 0; c.Omits && i < len(marked); i++ {
-		r.setGuard(omittedNote, marked[i], r.set.marks[Key{marked[i], c.Reason}])
+		setGuard(r.locked(), note.Omitted, r.set.marks[Key{marked[i], c.Reason}])
 	}
 	r.logMarked(m, marked)
 }
@@ -119,7 +120,7 @@ func (r *Recorder) Move(from, to Output) {
 			r.remove(Key{from, reason})
 		}
 	}
-	r.moveGuards(from, to)
+	note.Move(r.locked(), from, to)
 }
 
 // Repeat is like Add for a recurring cause with only Outputs. It allocates nothing, and keeps the older
@@ -154,8 +155,9 @@ func (r *Recorder) mark(marked []Output, m Mark, recurs bool) []Output {
 	if recurs {
 		r.repeated[m.Key] = true
 	}
-	if r.put(r.describe(m), true); m.Reason == Source {
-		r.setGuard(unprovenNote, m.Output, r.set.marks[m.Key])
+	r.put(r.describe(m), true)
+	if m.Reason == Source {
+		setGuard(r.locked(), note.Unproven, r.set.marks[m.Key])
 	}
 	for _, reason := range []Reason{Removed, Verify} { // their remedy depends on mayHaveNewKeys
 		if other, ok := r.set.marks[Key{m.Output, reason}]; ok && r.set.marks[m.Key].mayChangeKeys() {
@@ -462,7 +464,7 @@ func (r *Recorder) Clear(ctx context.Context, selected Selector, by string) (cle
 		cleared = append(cleared, d.Key)
 	}
 	for name, value := range u.Topics {
-		r.setTopic(name, value)
+		r.setEntry(name, value)
 	}
 	r.clear(by, cleared)
 	r.mu.Unlock()

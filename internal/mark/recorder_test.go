@@ -15,6 +15,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/internal/mark/note"
 	"cdcd/internal/test/env/virtual"
 	"cdcd/schema"
 )
@@ -308,10 +309,10 @@ func TestRecorder_Move(t *testing.T) {
 
 func TestRecorder_NotesSurviveLossOfRaft(t *testing.T) {
 	g := newRig(t)
-	g.SetNote("name", "value")
+	note.HidingRules.Set(g, "value")
 	g.expect("")
 	g.raft.set = Set{}
-	if g.crash(); g.Note("name") != "value" || len(g.Topics()) > 0 {
-		t.Errorf("got the notes %v and the topics %v", g.Notes(""), g.Topics())
+	if g.crash(); note.HidingRules.Get(g) != "value" || len(g.Topics()) > 0 {
+		t.Errorf("got the notes %v and the topics %v", g.ListNotes(), g.Topics())
 	}
 }

@@ -5,11 +5,14 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"cdcd/internal/mark/note"
 )
 
 // Set holds the marks of one connector. The zero value is empty.
 type Set struct {
 	marks  map[Key]Mark
+	notes  note.Map
 	topics map[string]string
 	ends   map[string]string
 	serial Serial
@@ -21,7 +24,7 @@ type Update struct {
 	Put    []Mark     `json:"put,omitempty"` // a mark without a serial gets the next one
 	Delete []Deletion `json:"delete,omitempty"`
 	// Topics has the identities of topics that the connector has written to, by name. Only the sink
-	// interprets them. "" deletes an entry. It also holds the notes of [Recorder.SetNote].
+	// interprets them. "" deletes an entry. The stored format also has the notes in this map.
 	Topics map[string]string `json:"topics,omitempty"`
 	// Ends has the end offsets of those topics. Only the sink interprets them. They are not in the
 	// [Backup], and are not combined with other changes.
@@ -47,7 +50,7 @@ type Selector struct {
 // removed by a deletion that knows of it.
 func (s *Set) Apply(u Update) {
 	if s.marks == nil && len(u.Put)+len(u.Topics) > 0 {
-		s.marks, s.topics, s.ends = map[Key]Mark{}, map[string]string{}, map[string]string{}
+		s.marks, s.notes, s.topics, s.ends = map[Key]Mark{}, note.Map{}, map[string]string{}, map[string]string{}
 	}
 	s.serial, s.backup = max(s.serial, u.Serial), max(s.backup, u.Backup)
 	for _, d := range u.Delete {
@@ -58,15 +61,38 @@ func (s *Set) Apply(u Update) {
 	for _, m := range u.Put {
 		s.put(m)
 	}
-	for name, identity := range u.Topics {
-		if s.topics[name] = identity; identity == "" {
-			delete(s.topics, name)
+	for name, value := range u.Topics {
+		if value == "" {
+			delete(s.mapOf(name), name)
 			delete(s.ends, name)
+		} else {
+			s.mapOf(name)[name] = value
 		}
 	}
 	for name, ends := range u.Ends {
 		if s.topics[name] != "" {
 			s.ends[name] = ends
+		}
+	}
+}
+
+// mapOf returns the map for a key of [Update.Topics].
+func (s *Set) mapOf(name string) map[string]string {
+	if note.IsNote(name) {
+		return s.notes
+	}
+	return s.topics
+}
+
+// entries returns the notes and the identities of topics, as [Update.Topics] holds them.
+func (s *Set) entries() iter.Seq2[string, string] {
+	return func(yield func(name, value string) bool) {
+		for _, m := range []map[string]string{s.notes, s.topics} {
+			for name, value := range m {
+				if !yield(name, value) {
+					return
+				}
+			}
 		}
 	}
 }
@@ -84,8 +110,8 @@ func (s *Set) put(m Mark) {
 // Export returns the update that turns an empty set into s.
 func (s *Set) Export() Update {
 	u := Update{Put: s.List(), Serial: s.serial, Backup: s.backup}
-	if len(s.topics) > 0 {
-		u.Topics = maps.Clone(s.topics)
+	if len(s.notes)+len(s.topics) > 0 {
+		u.Topics = maps.Collect(s.entries())
 	}
 	if len(s.ends) > 0 {
 		u.Ends = maps.Clone(s.ends)
@@ -95,7 +121,7 @@ func (s *Set) Export() Update {
 
 // Clone returns a copy that does not change with s.
 func (s *Set) Clone() Set {
-	return Set{maps.Clone(s.marks), maps.Clone(s.topics), maps.Clone(s.ends), s.serial, s.backup}
+	return Set{maps.Clone(s.marks), maps.Clone(s.notes), maps.Clone(s.topics), maps.Clone(s.ends), s.serial, s.backup}
 }
 
 // Serial returns the serial of the newest cause.
@@ -129,14 +155,20 @@ const Dismissal = "dismissal"
 
 // Remove returns the update that removes the selected marks. by names the cause.
 func (s *Set) Remove(selected Selector, by string) Update {
-	u := Update{Delete: s.Select(selected), Topics: map[string]string{}}
+	u := Update{Delete: s.Select(selected)}
+	if by != Dismissal {
+		return u
+	}
 	for _, d := range u.Delete {
 		m := s.marks[d.Key]
-		for kind, applies := range map[string]bool{omittedNote: m.MayLackRows(), movedNote: m.MayMoveKeys(), rekeyedNote: m.KeyChanged} {
-			if applies && by == Dismissal {
-				name, value := encodeGuard(kind, m.Output, m)
-				u.Topics[name] = value
-			}
+		if m.MayLackRows() {
+			setGuard(&u, note.Omitted, m)
+		}
+		if m.MayMoveKeys() {
+			setGuard(&u, note.Moved, m)
+		}
+		if m.KeyChanged {
+			setGuard(&u, note.Rekeyed, m)
 		}
 	}
 	return u

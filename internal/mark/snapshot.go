@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"cdcd/internal/mark/note"
 	"cdcd/schema"
 )
 
@@ -76,8 +77,25 @@ func (r *Recorder) EndSnapshot(s Snapshot) (onDurable func()) {
 		defer r.mu.Unlock()
 		maps.DeleteFunc(repaired, func(key Key, serial Serial) bool { return r.set.marks[key].Serial != serial })
 		for key, serial := range repaired {
-			r.liftGuard(omittedNote, key.Output, serial)
+			r.liftGuard(note.Omitted, key.Output, serial)
 		}
 		r.clear("snapshot", slices.Collect(maps.Keys(repaired)))
 	}
+}
+
+// CountRead records that a snapshot reads a table beside the stream.
+func (r *Recorder) CountRead(id schema.ID) {
+	if r == nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.reads[id]++
+}
+
+// Reads returns a number that grows whenever a snapshot or a repair may publish rows of a table.
+func (r *Recorder) Reads(id schema.ID) int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.reads[id] + r.reads[schema.ID{}]
 }

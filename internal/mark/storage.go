@@ -5,10 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"cdcd/internal/mark/note"
 )
 
 // Store keeps a connector's marks in raft. It needs no session, because an outdated owner cannot
@@ -32,9 +33,9 @@ type storage struct {
 
 	mu        sync.Mutex // guards the fields below
 	set       Set
-	puts      map[Key]Mark // puts, deletions and topics hold the unwritten changes
+	puts      map[Key]Mark // puts, deletions and entries hold the unwritten changes
 	deletions map[Key]Serial
-	topics    map[string]string
+	entries   map[string]string
 	backup    Backup // nil unless the session's sink has one
 	sums      pageSums
 	reloaded  bool // any page of the backup may be outdated
@@ -43,7 +44,7 @@ type storage struct {
 func newStorage(store Store) *storage {
 	return &storage{
 		store: store, busy: make(chan struct{}, 1), wake: make(chan struct{}, 1),
-		puts: map[Key]Mark{}, deletions: map[Key]Serial{}, topics: map[string]string{},
+		puts: map[Key]Mark{}, deletions: map[Key]Serial{}, entries: map[string]string{},
 	}
 }
 
@@ -78,9 +79,7 @@ func (s *storage) notify(urgent bool) {
 func (s *storage) Topics() map[string]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	topics := maps.Clone(s.set.topics)
-	maps.DeleteFunc(topics, func(name, _ string) bool { return strings.HasPrefix(name, notePrefix) })
-	return topics
+	return maps.Clone(s.set.topics)
 }
 
 // HasTopic reports whether the identity of a topic is stored.
@@ -94,13 +93,14 @@ func (s *storage) HasTopic(name string) bool {
 func (s *storage) SetTopic(name, identity string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.setTopic(name, identity)
+	s.setEntry(name, identity)
 }
 
-func (s *storage) setTopic(name, identity string) {
-	if s.set.topics[name] != identity {
-		s.set.Apply(Update{Topics: map[string]string{name: identity}})
-		s.topics[name] = identity
+// setEntry changes an entry of [Update.Topics]. The caller holds s.mu.
+func (s *storage) setEntry(name, value string) {
+	if s.set.mapOf(name)[name] != value {
+		s.set.Apply(Update{Topics: map[string]string{name: value}})
+		s.entries[name] = value
 		s.notify(true)
 	}
 }
@@ -136,7 +136,7 @@ func (s *storage) Len() int {
 
 // unwritten returns the changes that raft may lack. The caller holds s.mu.
 func (s *storage) unwritten() Update {
-	u := Update{Topics: maps.Clone(s.topics), Serial: s.set.serial, Backup: s.set.backup}
+	u := Update{Topics: maps.Clone(s.entries), Serial: s.set.serial, Backup: s.set.backup}
 	for _, m := range s.puts {
 		u.Put = append(u.Put, m)
 	}
@@ -172,17 +172,13 @@ func (s *storage) Load(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	loaded.Apply(s.unwritten())
-	s.reloaded = s.reloaded || !maps.Equal(s.set.marks, loaded.marks) || !maps.Equal(s.set.topics, loaded.topics)
+	s.reloaded = s.reloaded || !maps.Equal(s.set.marks, loaded.marks) || !maps.Equal(s.set.notes, loaded.notes) || !maps.Equal(s.set.topics, loaded.topics)
 	s.set = loaded
 	return nil
 }
 
-// RestoredBackupNote means that the connector resumes from a state topic that lacks later edits. The marks
-// that those have removed apply again.
-const RestoredBackupNote = "restored-backup"
-
 // Attach makes b the backup, after Load. stamp is that of the last state record. If raft has lost a
-// version of the backup, or has [RestoredBackupNote], Attach adds its marks. b is nil for a sink without a backup.
+// version of the backup, or has [note.RestoredBackup], Attach adds its marks. b is nil for a sink without a backup.
 func (s *storage) Attach(ctx context.Context, b Backup, stamp string) error {
 	release, err := s.acquire(ctx)
 	if err != nil {
@@ -191,12 +187,12 @@ func (s *storage) Attach(ctx context.Context, b Backup, stamp string) error {
 	defer release()
 	version, sum := parseStamp(stamp)
 	var lost Set
-	if isNewer := version > s.backupVersion(); b != nil && (isNewer || s.Note(RestoredBackupNote) != "") {
+	if isNewer := version > s.backupVersion(); b != nil && (isNewer || note.RestoredBackup.Get(s)) {
 		if lost, err = readBackup(ctx, b); err != nil {
 			return err
 		}
 		if !isNewer {
-			lost.topics = nil
+			lost.notes, lost.topics = nil, nil
 		}
 	}
 	s.mu.Lock()
@@ -205,7 +201,7 @@ func (s *storage) Attach(ctx context.Context, b Backup, stamp string) error {
 		return nil
 	}
 	s.restore(lost)
-	s.setTopic(notePrefix+RestoredBackupNote, "")
+	note.RestoredBackup.Delete(s.locked())
 	s.set.backup = max(s.set.backup, version)
 	if s.sums.update(encodePages(&s.set, nil)); s.sums.total() == sum {
 		return nil
@@ -227,8 +223,8 @@ func (s *storage) restore(lost Set) {
 	for _, m := range lost.marks {
 		s.put(m, true)
 	}
-	for name, identity := range lost.topics {
-		s.setTopic(name, identity)
+	for name, value := range lost.entries() {
+		s.setEntry(name, value)
 	}
 }
 
@@ -307,8 +303,8 @@ func (s *storage) endWrite(b *batch) {
 	for _, d := range b.update.Delete {
 		deleteIfEqual(s.deletions, d.Key, d.Through)
 	}
-	for name, identity := range b.update.Topics {
-		deleteIfEqual(s.topics, name, identity)
+	for name, value := range b.update.Topics {
+		deleteIfEqual(s.entries, name, value)
 	}
 	s.set.backup, s.sums, s.reloaded = b.update.Backup, b.sums, false
 	s.written.Store(b.required)
@@ -323,5 +319,5 @@ func deleteIfEqual[K, V comparable](m map[K]V, key K, v V) {
 func (s *storage) hasUnwritten() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.puts)+len(s.deletions)+len(s.topics) > 0
+	return len(s.puts)+len(s.deletions)+len(s.entries) > 0
 }

@@ -4,38 +4,31 @@ import (
 	"encoding/json"
 	"slices"
 
-	"cdcd/event"
+	"cdcd/internal/mark/note"
 	"cdcd/internal/position"
 	"cdcd/schema"
 )
 
 const (
-	progressNote   = "schema-checkpoints"
 	maxCheckpoints = 32
 	maxNoteBytes   = 32 << 10 // two checkpoints with large GTID sets may exceed it
 )
 
-// checkpoint is a committed version with its position. The history itself contains no positions.
-type checkpoint struct {
-	Version  schema.Version `json:"version"`
-	Position event.Position `json:"position"`
-}
+// progress holds the checkpoints. The history itself contains no positions.
+type progress note.Checkpoints
 
-// progress is the content of progressNote.
-type progress struct {
-	Expired     schema.Version `json:"expired,omitempty"`     // the version of the last expired checkpoint
-	Checkpoints []checkpoint   `json:"checkpoints,omitempty"` // the later ones, oldest first
-}
-
-func (p *progress) encode() string {
+// size returns the bytes of the stored note.
+func (p *progress) size() int {
 	data, _ := json.Marshal(p) //nolint:errchkjson // cannot fail for these types
-	return string(data)
+	return len(data)
 }
+
+func (p *progress) store(w note.Writer) { note.SchemaCheckpoints.Set(w, note.Checkpoints(*p)) }
 
 // add records a checkpoint, unless the previous one is close.
-func (p *progress) add(c checkpoint) {
+func (p *progress) add(c note.Checkpoint) {
 	// The connector reuses version numbers after it has returned to an older state.
-	p.Checkpoints = slices.DeleteFunc(p.Checkpoints, func(old checkpoint) bool { return old.Version > c.Version })
+	p.Checkpoints = slices.DeleteFunc(p.Checkpoints, func(old note.Checkpoint) bool { return old.Version > c.Version })
 	if p.Expired > c.Version {
 		p.Expired = 0
 	}
@@ -46,7 +39,7 @@ func (p *progress) add(c checkpoint) {
 	if c.Version >= last+minVersions {
 		p.Checkpoints = append(p.Checkpoints, c)
 	}
-	for len(p.Checkpoints) > maxCheckpoints || len(p.Checkpoints) > 2 && len(p.encode()) > maxNoteBytes {
+	for len(p.Checkpoints) > maxCheckpoints || len(p.Checkpoints) > 2 && p.size() > maxNoteBytes {
 		p.removeDensest()
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"cdcd/event"
+	"cdcd/internal/mark/note"
 	"cdcd/internal/position"
 	"cdcd/schema"
 )
@@ -57,17 +58,17 @@ func TestProgress_FollowsRetention(t *testing.T) {
 	at := func(hour int) position.Point { return point(t, fmt.Sprint("0-1-", max(hour, 1))) }
 	var p progress
 	for hour := 2; hour < 3*retention; hour++ {
-		p.add(checkpoint{schema.Version(hour * perHour), at(hour).Position})
+		p.add(note.Checkpoint{Version: schema.Version(hour * perHour), Position: at(hour).Position})
 		p.expire([]span{{at(hour - retention), at(hour)}})
 		if excess := max(hour-retention, 0) - int(p.Expired/perHour); excess < 0 || excess > retention/8 || len(p.Checkpoints) > maxCheckpoints {
 			t.Fatalf("hour %d: version %d has expired, with %d checkpoints", hour, p.Expired, len(p.Checkpoints))
 		}
 	}
-	if p.add(checkpoint{Version: 1}); p.encode() != "{}" {
-		t.Errorf("after a return to version 1: %s", p.encode())
+	if p.add(note.Checkpoint{Version: 1}); p.Expired != 0 || len(p.Checkpoints) > 0 {
+		t.Errorf("after a return to version 1: %+v", p)
 	}
 	for i := range schema.Version(9) {
-		p.add(checkpoint{i * perHour, event.Position{GTIDs: event.GTIDText(strings.Repeat("x", maxNoteBytes))}})
+		p.add(note.Checkpoint{Version: i * perHour, Position: event.Position{GTIDs: event.GTIDText(strings.Repeat("x", maxNoteBytes))}})
 	}
 	if len(p.Checkpoints) != 2 {
 		t.Errorf("%d large checkpoints, want 2", len(p.Checkpoints))

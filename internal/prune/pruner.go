@@ -3,7 +3,6 @@ package prune
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
@@ -17,6 +16,7 @@ import (
 	"cdcd/internal/archive"
 	"cdcd/internal/archive/archiver"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/internal/position"
 	"cdcd/retry"
 	"cdcd/schema"
@@ -75,10 +75,10 @@ func (p *Pruner) raiseFloor(ctx context.Context, state event.State) error {
 	// A prepared XA branch needs no older version, because it is read again with the current definitions.
 	at := state.Position
 	at.Prepared, at.Fingerprint = nil, ""
-	var noted progress
-	_ = json.Unmarshal([]byte(p.Marks.Note(progressNote)), &noted) // there may be no note
-	noted.add(checkpoint{state.Schema, at})
-	if p.Marks.SetNote(progressNote, noted.encode()); len(noted.Checkpoints) == 0 {
+	noted := progress(note.SchemaCheckpoints.Get(p.Marks))
+	noted.add(note.Checkpoint{Version: state.Schema, Position: at})
+	noted.store(p.Marks)
+	if len(noted.Checkpoints) == 0 {
 		return nil
 	}
 	retained, err := p.listRetained(ctx)
@@ -88,7 +88,7 @@ func (p *Pruner) raiseFloor(ctx context.Context, state event.State) error {
 	if err := p.pruneRaft(ctx, noted.Expired); err != nil {
 		return err
 	}
-	p.Marks.SetNote(progressNote, noted.encode())
+	noted.store(p.Marks)
 	return nil
 }
 

@@ -1,26 +1,14 @@
 package cascade
 
 import (
-	"encoding/json"
-	"fmt"
 	"hash/crc32"
 	"maps"
 	"slices"
 	"strings"
 
 	"cdcd/binlog"
+	"cdcd/internal/mark/note"
 	"cdcd/schema"
-)
-
-// The names of stored notes.
-const (
-	backlogNote = "cascade-backlog" // a storedBacklog, or overflow
-	keysNote    = "cascade-keys/"   // precedes a table; the value has a checksum of each key
-)
-
-const (
-	maxBacklogNote = 8 << 10 // in bytes
-	overflow       = "1"
 )
 
 // backlog holds the changes that the stream has passed while some keys were unread.
@@ -32,14 +20,7 @@ type backlog struct {
 }
 
 // changes summarizes the deletes and updates of one table.
-type changes struct {
-	Deleted   bool     `json:"deleted,omitempty"`
-	AnyColumn bool     `json:"any,omitempty"`
-	Columns   []string `json:"columns,omitempty"`
-	// Unnamed has the indexes of the columns, out of Width, that changed while the definition was unknown.
-	Unnamed []int `json:"unnamed,omitempty"`
-	Width   int   `json:"width,omitempty"`
-}
+type changes note.Changes
 
 // add takes the arguments of [binlog.Parent.Observe], and returns c with that change.
 func (c changes) add(p *binlog.Parent, deleted bool, changed []bool) (_ changes, grown bool) {
@@ -96,39 +77,28 @@ func (c changes) findUnchanged(t *schema.Table) (columns []int) {
 	return columns
 }
 
-type storedBacklog struct {
-	Tables   []storedChanges `json:"tables,omitempty"`
-	Archived bool            `json:"archived,omitempty"`
-}
-
-type storedChanges struct {
-	schema.ID
-	changes
-}
-
-func parseBacklog(note string) backlog {
-	var s storedBacklog
-	b := backlog{changes: map[schema.ID]changes{}, lost: note != "" && json.Unmarshal([]byte(note), &s) != nil}
-	for _, t := range s.Tables {
-		b.changes[t.ID] = t.changes
+func newBacklog(stored note.Backlog) backlog {
+	b := backlog{changes: map[schema.ID]changes{}, archived: stored.Archived, mixed: stored.Archived, lost: stored.Overflow}
+	for _, t := range stored.Tables {
+		b.changes[t.ID] = changes(t.Changes)
 	}
-	b.archived, b.mixed = s.Archived, s.Archived
 	return b
 }
 
+func (w *Watch) hasStoredBacklog() bool {
+	_, exists := note.CascadeBacklog.Lookup(w.cfg.Marks)
+	return exists
+}
+
 func (w *Watch) storeBacklog() {
-	if w.lost || w.cfg.Marks.Note(backlogNote) == overflow {
+	if w.lost || note.CascadeBacklog.Get(w.cfg.Marks).Overflow {
 		return
 	}
-	s := storedBacklog{Archived: w.archived}
+	stored := note.Backlog{Archived: w.archived}
 	for _, id := range slices.SortedFunc(maps.Keys(w.changes), compareIDs) {
-		s.Tables = append(s.Tables, storedChanges{id, w.changes[id]})
+		stored.Tables = append(stored.Tables, note.TableChanges{ID: id, Changes: note.Changes(w.changes[id])})
 	}
-	note, err := json.Marshal(s)
-	if err != nil || len(note) > maxBacklogNote {
-		note = []byte(overflow)
-	}
-	w.cfg.Marks.SetNote(backlogNote, string(note))
+	note.CascadeBacklog.Set(w.cfg.Marks, stored)
 }
 
 func (w *Watch) setChanges(id schema.ID, c changes) {
@@ -207,32 +177,32 @@ func (w *Watch) checkDeferred(subjects []schema.ID) {
 }
 
 // sumKeys omits the names of the keys, which an online schema change does not keep.
-func sumKeys(keys []schema.ForeignKey) (sums []string) {
+func sumKeys(keys []schema.ForeignKey) (sums []uint32) {
 	for _, k := range keys {
 		text := strings.Join(append([]string{k.Parent.String(), k.OnDelete, k.OnUpdate}, k.Referenced...), ",")
-		sums = append(sums, fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(strings.ToLower(text)))))
+		sums = append(sums, crc32.ChecksumIEEE([]byte(strings.ToLower(text))))
 	}
 	slices.Sort(sums)
 	return slices.Compact(sums)
 }
 
 func (w *Watch) storeKeys(id schema.ID) {
-	if name := keysNote + id.String(); w.needed[id] && w.earlier[name] == "" && !w.cfg.Logged {
-		w.cfg.Marks.SetNote(name, strings.Join(sumKeys(w.keys[id]), " "))
+	if stored := note.CascadeKeys.Of(id); w.needed[id] && !w.earlier[stored.Name] && !w.cfg.Logged {
+		stored.Set(w.cfg.Marks, sumKeys(w.keys[id]))
 	}
 }
 
 // compareEarlier marks a table and its descendants if the server lacks a key that the previous session
 // knew. The stream cannot check the rows before the DDL that removed the key.
 func (w *Watch) compareEarlier(id schema.ID, current []schema.ForeignKey) {
-	name := keysNote + id.String()
-	if w.earlier[name] == "" || w.cfg.Logged {
+	stored := note.CascadeKeys.Of(id)
+	if !w.earlier[stored.Name] || w.cfg.Logged {
 		return
 	}
 	sums := sumKeys(current)
-	if slices.ContainsFunc(strings.Fields(w.earlier[name]), func(sum string) bool { return !slices.Contains(sums, sum) }) {
+	if slices.ContainsFunc(stored.Get(w.cfg.Marks), func(sum uint32) bool { return !slices.Contains(sums, sum) }) {
 		w.markMissed(id, id)
 	}
-	delete(w.earlier, name)
+	delete(w.earlier, stored.Name)
 	w.storeKeys(id)
 }

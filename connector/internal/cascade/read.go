@@ -11,6 +11,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/internal/advice"
 	"cdcd/event"
+	"cdcd/internal/mark/note"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -90,10 +91,10 @@ func (w *Watch) finishReads() {
 		return
 	}
 	for name := range w.earlier {
-		w.cfg.Marks.SetNote(name, "")
+		name.Delete(w.cfg.Marks)
 	}
-	w.cfg.Marks.SetNote(backlogNote, "")
-	w.earlier, w.backlog, w.provisional = nil, parseBacklog(""), false
+	note.CascadeBacklog.Delete(w.cfg.Marks)
+	w.earlier, w.backlog, w.provisional = nil, newBacklog(note.Backlog{}), false
 	if w.sawChange {
 		w.storeHorizon()
 	}

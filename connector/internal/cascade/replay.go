@@ -1,20 +1,13 @@
 package cascade
 
 import (
-	"encoding/json"
 	"slices"
 	"strings"
 
 	"cdcd/connector/internal/confirm"
-	"cdcd/connector/internal/unlogged"
 	"cdcd/event"
+	"cdcd/internal/mark/note"
 	"cdcd/schema"
-)
-
-// The names of stored notes.
-const (
-	horizonNote   = "cascade-horizon"
-	uncheckedNote = "cascade-unchecked" // exists if a delete or update has preceded the horizon
 )
 
 // replay detects keys that neither the server nor the notes have, as after a rewind.
@@ -33,23 +26,26 @@ func hasReached(p, target event.Position) bool {
 func (w *Watch) loadHorizon() {
 	marks := w.cfg.Marks
 	w.newParents = map[schema.ID]bool{}
-	switch err := json.Unmarshal([]byte(marks.Note(horizonNote)), &w.horizon); {
-	case marks.Note(backlogNote) != "": // the notes lack the tables that were unread
-		marks.SetNote(uncheckedNote, "1")
+	horizon, stored := note.CascadeHorizon.Lookup(marks)
+	switch {
+	case w.hasStoredBacklog(): // the notes lack the tables that were unread
+		note.CascadeUnchecked.Set(marks, true)
 		w.horizon, w.provisional = w.cfg.Server.Position, !w.cfg.Logged
-	case err != nil || !hasReached(w.cfg.Start, w.horizon):
+	case !stored || !hasReached(w.cfg.Start, horizon):
 		w.horizon, w.provisional = w.cfg.Server.Position, !w.cfg.Logged
 	default:
-		marks.SetNote(uncheckedNote, "")
+		w.horizon = horizon
+		note.CascadeUnchecked.Delete(marks)
 	}
 }
 
 func (w *Watch) storeHorizon() {
-	var note []byte
-	if h := w.horizon; !w.cfg.Logged && len(w.newParents) == 0 { // otherwise the keys are not stored
-		note, _ = json.Marshal(event.Position{Flavor: h.Flavor, Server: h.Server, File: h.File, Offset: h.Offset}) //nolint:errchkjson // an empty note is safe
+	if w.cfg.Logged || len(w.newParents) > 0 { // the keys are not stored
+		note.CascadeHorizon.Delete(w.cfg.Marks)
+		return
 	}
-	w.cfg.Marks.SetNote(horizonNote, string(note))
+	h := w.horizon
+	note.CascadeHorizon.Set(w.cfg.Marks, event.Position{Flavor: h.Flavor, Server: h.Server, File: h.File, Offset: h.Offset})
 }
 
 // noteChange records a delete or update. txn is nil for the rows that the archive omits.
@@ -63,7 +59,7 @@ func (w *Watch) noteChange(txn *event.Txn) {
 	}
 	w.sawChange = true
 	if w.provisional || !hasReached(at, w.horizon) {
-		w.cfg.Marks.SetNote(uncheckedNote, "1")
+		note.CascadeUnchecked.Set(w.cfg.Marks, true)
 	}
 	if len(w.pending) == 0 {
 		w.storeHorizon()
@@ -90,7 +86,7 @@ func (w *Watch) checkReplayed(subject schema.ID, d schema.DDL, before event.Posi
 			}
 		}
 	}
-	if w.cfg.Marks.Note(uncheckedNote) == "" {
+	if !note.CascadeUnchecked.Get(w.cfg.Marks) {
 		return
 	}
 	if len(dropped) > 0 && !w.created[subject] {
@@ -108,14 +104,14 @@ func (w *Watch) checkReplayed(subject schema.ID, d schema.DDL, before event.Posi
 // mayLackKey reports whether the copy of an online schema change may lack a key of its original.
 // gh-ost refuses tables with foreign keys.
 func (w *Watch) mayLackKey(id schema.ID) bool {
-	seen, relaxes := unlogged.DescribeCopy(w.cfg.Marks, id)
+	shadow, seen := note.Shadow.Of(id).Lookup(w.cfg.Marks)
 	switch {
 	case strings.HasSuffix(id.Name, "_gho"):
 		return false
 	case w.created[id]:
-		return relaxes && !w.cfg.Logged
+		return shadow.Relaxes && !w.cfg.Logged
 	}
-	return relaxes || !seen
+	return shadow.Relaxes || !seen
 }
 
 // noteParent records that a statement adds a cascading key.
@@ -127,7 +123,7 @@ func (w *Watch) noteParent(child, parent schema.ID) {
 	}
 	w.newParents[parent] = true
 	w.need(parent) // the child may be a copy that is not needed before its swap
-	w.cfg.Marks.SetNote(uncheckedNote, "1")
+	note.CascadeUnchecked.Set(w.cfg.Marks, true)
 	w.storeHorizon()
 }
 

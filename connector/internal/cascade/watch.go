@@ -13,6 +13,7 @@ import (
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -46,7 +47,7 @@ type Watch struct {
 	created     map[schema.ID]bool          // the tables whose keys the stream has shown
 	unreadable  map[schema.ID]bool          // the tables whose keys the server refuses to show
 	definitions map[schema.ID]*schema.Table // the uncaptured ancestors' definitions
-	earlier     map[string]string           // the previous session's notes of the unread tables
+	earlier     map[note.Name]bool          // the previous session's notes of the unread tables
 	chain       func(schema.ID) bool        // see SwitchChain
 	reads
 	backlog
@@ -61,11 +62,11 @@ func NewWatch(cfg Config) *Watch {
 	w := &Watch{
 		cfg: cfg, wake: make(chan struct{}, 1), keys: advice.CascadingKeys{}, graph: graph{},
 		needed: map[schema.ID]bool{}, created: map[schema.ID]bool{}, unreadable: map[schema.ID]bool{}, definitions: map[schema.ID]*schema.Table{},
-		earlier: cfg.Marks.Notes(keysNote), parents: map[schema.ID]*binlog.Parent{},
+		earlier: note.CascadeKeys.Names(cfg.Marks), parents: map[schema.ID]*binlog.Parent{},
 		reads:   reads{pending: map[schema.ID]bool{}, surplus: advice.CascadingKeys{}},
-		backlog: parseBacklog(cfg.Marks.Note(backlogNote)),
+		backlog: newBacklog(note.CascadeBacklog.Get(cfg.Marks)),
 	}
-	w.dormant = cfg.Logged && cfg.Marks.Note(backlogNote) == ""
+	w.dormant = cfg.Logged && !w.hasStoredBacklog()
 	w.loadHorizon()
 	for _, id := range slices.AppendSeq(routing.SelectIDs(cfg.Tracker.Tables(), nil), maps.Keys(cfg.Tracker.Unread())) {
 		if w.isCaptured(id) {

@@ -12,6 +12,7 @@ import (
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/hide"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/schema"
 	"cdcd/sink/contract"
 )
@@ -72,22 +73,8 @@ type Detector struct {
 
 // NewDetector returns a Detector for a stream that starts at the tracker's position.
 func NewDetector(cfg Config) *Detector {
-	pruneNotes(cfg)
+	note.Prune(cfg.Marks, slices.AppendSeq(routing.SelectIDs(cfg.Tracker.Tables(), nil), maps.Keys(cfg.Tracker.Unread())))
 	return &Detector{cfg: cfg, empty: map[schema.ID]int{}}
-}
-
-// pruneNotes deletes the notes of tables that no longer exist. A statement cannot delete a note, because
-// the stream may replay it until it is committed.
-func pruneNotes(cfg Config) {
-	notes := cfg.Marks.Notes(shadowPrefix)
-	maps.Copy(notes, cfg.Marks.Notes(formerPrefix))
-	for _, id := range slices.AppendSeq(routing.SelectIDs(cfg.Tracker.Tables(), nil), maps.Keys(cfg.Tracker.Unread())) {
-		delete(notes, shadowNote(id))
-		delete(notes, formerNote(id))
-	}
-	for name := range notes {
-		cfg.Marks.SetNote(name, "")
-	}
 }
 
 // NoteRows records that a table may have rows.

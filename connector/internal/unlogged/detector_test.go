@@ -13,6 +13,7 @@ import (
 	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/scope"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/internal/test/env/configtest"
 	"cdcd/schema"
 )
@@ -55,8 +56,8 @@ func detect(t *testing.T, flavor schema.Flavor, mode uint64, setup, statements s
 			continue
 		}
 		if table, ok := strings.CutPrefix(s, "CONSTRAINTS "); ok {
-			seen, relaxes := DescribeCopy(marks, schema.ID{Database: "d", Name: table})
-			got = append(got, strconv.FormatBool(seen && !relaxes))
+			shadow, seen := note.Shadow.Of(schema.ID{Database: "d", Name: table}).Lookup(marks)
+			got = append(got, strconv.FormatBool(seen && !shadow.Relaxes))
 			continue
 		}
 		if s == "RESTART" {
@@ -87,8 +88,9 @@ func detect(t *testing.T, flavor schema.Flavor, mode uint64, setup, statements s
 			}
 		}
 	}
-	if NewDetector(d.cfg); len(marks.Notes(shadowPrefix)) > 0 {
-		t.Errorf("%s: a restart keeps the notes %v", statements, marks.Notes(shadowPrefix))
+	NewDetector(d.cfg)
+	if kept := note.Shadow.Names(marks); len(kept) > 0 {
+		t.Errorf("%s: a restart keeps the notes %v", statements, kept)
 	}
 	return strings.Join(got, " ")
 }

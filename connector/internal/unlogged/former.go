@@ -1,8 +1,9 @@
 package unlogged
 
 import (
-	"encoding/json"
+	"maps"
 
+	"cdcd/internal/mark/note"
 	"cdcd/schema"
 )
 
@@ -11,12 +12,9 @@ import (
 type formerColumns map[string]schema.Version
 
 const (
-	formerPrefix     = "former-columns/"
 	maxFormerColumns = 64
 	anyColumn        = "" // stands for the names beyond maxFormerColumns
 )
-
-func formerNote(id schema.ID) string { return formerPrefix + id.String() }
 
 // precedes reports whether a version before t had the column. A replay also finds later ones in the note.
 func (f formerColumns) precedes(t *schema.Table, column string) bool {
@@ -29,8 +27,8 @@ func (f formerColumns) precedes(t *schema.Table, column string) bool {
 
 // noteFormerColumns stores the columns that an alteration removes, and returns all former ones.
 func (d *Detector) noteFormerColumns(id schema.ID, a *alteration) formerColumns {
-	former := formerColumns{}
-	_ = json.Unmarshal([]byte(d.cfg.Marks.Note(formerNote(id))), &former) // most tables have no note
+	stored, former := note.FormerColumns.Of(id), formerColumns{}
+	maps.Copy(former, stored.Get(d.cfg.Marks))
 	for _, c := range a.before.Columns {
 		if a.after.Column(c.Name) >= 0 || !d.cfg.Connector.Filter.Column(id, c.Name) || former.precedes(a.before, c.Name) {
 			continue
@@ -41,8 +39,7 @@ func (d *Detector) noteFormerColumns(id schema.ID, a *alteration) formerColumns 
 		former[c.Name] = a.before.Version
 	}
 	if len(former) > 0 {
-		note, _ := json.Marshal(former) // cannot fail for these types
-		d.cfg.Marks.SetNote(formerNote(id), string(note))
+		stored.Set(d.cfg.Marks, former)
 	}
 	return former
 }

@@ -1,53 +1,30 @@
 package unlogged
 
 import (
-	"encoding/json"
 	"maps"
 	"regexp"
 	"strings"
 
 	"cdcd/connector/internal/confirm"
 	"cdcd/connector/internal/routing"
-	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/schema"
 )
-
-// shadow holds the changes since an online schema change created its copy of a table. It is stored as
-// a note, because the copying may outlast the session.
-type shadow struct {
-	Version   schema.Version `json:"version"` // the definition that the changes led to
-	Origins   origins        `json:"origins"`
-	Restricts bool           `json:"restricts,omitempty"` // see [schema.RestrictsRows]
-	Relaxes   bool           `json:"relaxes,omitempty"`   // a constraint was dropped, or not copied
-}
-
-const shadowPrefix = "shadow/"
-
-func shadowNote(id schema.ID) string { return shadowPrefix + id.String() }
-
-// DescribeCopy reports whether some session has seen the creation of a copy, and whether that copy may
-// lack a constraint of its original.
-func DescribeCopy(marks *mark.Recorder, id schema.ID) (seen, relaxes bool) {
-	var c shadow
-	seen = json.Unmarshal([]byte(marks.Note(shadowNote(id))), &c) == nil
-	return seen, c.Relaxes
-}
 
 // hasForeignKey does not match CREATE TABLE ... LIKE, which omits them.
 var hasForeignKey = regexp.MustCompile(`(?i)\bREFERENCES\b`)
 
 // loadShadow returns false unless the note describes the table before the statement.
-func (s *statement) loadShadow(id schema.ID) (c shadow, ok bool) {
-	note, t := s.cfg.Marks.Note(shadowNote(id)), s.before[id]
-	ok = note != "" && t != nil && json.Unmarshal([]byte(note), &c) == nil && c.Version == t.Version
-	return c, ok
+func (s *statement) loadShadow(id schema.ID) (note.Copy, bool) {
+	c, exists := note.Shadow.Of(id).Lookup(s.cfg.Marks)
+	t := s.before[id]
+	return c, exists && t != nil && c.Version == t.Version
 }
 
-func (s *statement) storeShadow(id schema.ID, c shadow) {
+func (s *statement) storeShadow(id schema.ID, c note.Copy) {
 	if t := s.cfg.Tracker.Table(id); t != nil {
 		c.Version = t.Version
-		note, _ := json.Marshal(c) // cannot fail for these types
-		s.cfg.Marks.SetNote(shadowNote(id), string(note))
+		note.Shadow.Of(id).Set(s.cfg.Marks, c)
 	}
 }
 
@@ -56,7 +33,7 @@ func (s *statement) beginShadow(id schema.ID) {
 		return confirm.IsShadowName(id, t) && routing.PublishesRows(s.cfg.Connector.Filter, t)
 	}
 	if strings.HasPrefix(id.Name, "_") && s.cfg.Tracker.Holds(id.Database, isOriginal) {
-		s.storeShadow(id, shadow{Origins: origins{}, Relaxes: !hasForeignKey.MatchString(s.ddl.Statement)})
+		s.storeShadow(id, note.Copy{Origins: origins{}, Relaxes: !hasForeignKey.MatchString(s.ddl.Statement)})
 	}
 }
 
@@ -65,7 +42,7 @@ func (s *statement) alterShadow(id schema.ID) {
 	if !ok {
 		return
 	}
-	earlier := maps.Clone(c.Origins)
+	earlier := origins(maps.Clone(c.Origins))
 	for name, o := range s.origins {
 		first := earlier.of(o.Name)
 		c.Origins[name] = schema.ColumnOrigin{Name: first.Name, Redefined: first.Redefined || o.Redefined}
@@ -80,7 +57,7 @@ func (s *statement) alterShadow(id schema.ID) {
 func (s *statement) checkSwap(r schema.Rename) {
 	c, known := s.loadShadow(r.From)
 	if !known {
-		c = shadow{Origins: origins{}}
+		c = note.Copy{Origins: origins{}}
 	}
 	a := s.newAlteration(s.before[r.To], s.cfg.Tracker.Table(r.To))
 	if a != nil {

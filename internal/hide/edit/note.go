@@ -13,9 +13,6 @@ import (
 	"cdcd/internal/hide"
 )
 
-// NoteName is the name of the note that holds the result of [Encode].
-const NoteName = "hiding-rules"
-
 // UnknownNote differs from every configuration.
 const UnknownNote = "{}"
 

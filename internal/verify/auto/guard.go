@@ -4,20 +4,21 @@ import (
 	"time"
 
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/repair"
 )
 
 // guards implements [verify.Unattended.Guards].
 func (r *run) guards(topic string) decide.Guards {
-	now, before, historyStart := time.Now(), &r.before, r.cfg.Marks.HistoryStart()
+	now, before, historyStart := time.Now(), &r.before, note.HistoryStart.Get(r.cfg.Marks)
 	g := decide.Guards{
 		Policy: r.cfg.Policy, RecentDeletes: before.Deletes.sum(now), RecentWrites: before.Writes.sum(now),
 		OtherConnector: r.cfg.Node.ListWriters().ExplainShared(r.cfg.Connector, topic),
 		Unproven:       r.cfg.Marks.Unproven(r.output), Exclusive: r.isExclusive(r.output, topic),
 		Held: !r.cfg.Policy.Auto && !before.Request.Repair,
 	}
-	if doubted := latest(latest(historyStart, before.Doubted), readTime(r.cfg.Marks, forgottenNote)); before.Proven.Before(doubted) {
+	if doubted := latest(latest(historyStart, before.Doubted), note.Forgotten.Get(r.cfg.Marks)); before.Proven.Before(doubted) {
 		g.DoubtedKeys = doubted
 	}
 	if before.Equal.Before(historyStart) {
@@ -47,21 +48,9 @@ func (s *Scheduler) Completeness(o mark.Output) repair.Completeness {
 	return ""
 }
 
-// forgottenNote holds the newest record.Gone of the expired guards. Their tables may return, so an older
-// record in any topic may come from another database.
-const forgottenNote = "verify-forgotten"
-
 // pruneRecords deletes the records and guards of former outputs, once they no longer restrict a repair.
-// notes holds the records that belong to no current output.
-func (s *Scheduler) pruneRecords(notes map[string]string, now time.Time) {
-	former := map[mark.Output]bool{}
-	for _, note := range notes {
-		former[parseRecord(note).Output] = true
-	}
-	for _, o := range s.cfg.Marks.Guarded() {
-		former[o] = true
-	}
-	for o := range former {
+func (s *Scheduler) pruneRecords(now time.Time) {
+	for o := range note.Outputs(s.cfg.Marks) {
 		if !s.cfg.Marks.HasOutput(o) {
 			s.pruneRecord(o, now)
 		}
@@ -76,18 +65,8 @@ func (s *Scheduler) pruneRecord(o mark.Output, now time.Time) {
 		s.update(o, func(r *record) { r.Gone, r.Request, r.Approval = now.UTC(), request{}, nil })
 	case !guarded || now.Sub(r.Gone) > maxFormerAge:
 		if doubted {
-			writeTime(marks, forgottenNote, latest(readTime(marks, forgottenNote), r.Gone))
+			note.Forgotten.Set(marks, latest(note.Forgotten.Get(marks), r.Gone))
 		}
-		marks.Forget(o)
+		note.Forget(marks, o)
 	}
-}
-
-// readTime returns zero if there is no note.
-func readTime(marks *mark.Recorder, note string) time.Time {
-	t, _ := time.Parse(time.RFC3339Nano, marks.Note(note))
-	return t
-}
-
-func writeTime(marks *mark.Recorder, note string, t time.Time) {
-	marks.SetNote(note, t.UTC().Format(time.RFC3339Nano))
 }

@@ -1,6 +1,7 @@
 package auto
 
 import (
+	"fmt"
 	"hash/fnv"
 	"slices"
 	"time"
@@ -125,7 +126,7 @@ const maxRecheckDelay = time.Hour
 // interval, which a restart does not change.
 func nextSlot(o mark.Output, interval time.Duration, t time.Time) time.Time {
 	h := fnv.New64a()
-	_, _ = h.Write([]byte(o.NoteName("")))
+	_, _ = fmt.Fprintf(h, "/%q%q%q", o.Table.Database, o.Table.Name, o.Contract)
 	phase := time.Duration(h.Sum64() * 0x9e3779b97f4a7c15 >> 1 % uint64(interval))
 	return t.Add(-phase).Truncate(interval).Add(phase + interval)
 }

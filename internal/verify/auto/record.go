@@ -6,18 +6,12 @@ import (
 
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/repair"
 )
 
-// The names of notes.
-const (
-	recordNote   = mark.VerifyNote
-	scheduleNote = "verify-since" // the time at which the schedule began
-	lastNote     = "verify-last"  // the time of the newest result, whose record may be pruned
-)
-
-// record is the stored state of an output. It contains no keys or values.
+// record is the stored state of an output, and the value of [note.Verification]. It contains no keys or values.
 type record struct {
 	Output mark.Output    `json:"output"`
 	Last   repair.Summary `json:"last,omitzero"`
@@ -80,16 +74,16 @@ type handled struct {
 }
 
 // parseRecord treats an empty note as the record of a new output.
-func parseRecord(note string) (r record) {
-	if note != "" {
-		_ = json.Unmarshal([]byte(note), &r) // only encode writes it
+func parseRecord(stored json.RawMessage) (r record, err error) {
+	if stored != nil {
+		err = json.Unmarshal(stored, &r)
 	}
-	return r
+	return r, err
 }
 
-func (r *record) encode() string {
+func (r *record) store(w note.Writer) {
 	data, _ := json.Marshal(r) //nolint:errchkjson // only a time after the year 9999 fails
-	return string(data)
+	note.Verification.Of(r.Output).Set(w, data)
 }
 
 // describe returns the stored part of the output's status.

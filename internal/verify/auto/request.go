@@ -10,6 +10,7 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/repair"
 )
@@ -92,7 +93,7 @@ func (s *Scheduler) Record(v repair.Verified) {
 	equal, unproven := v.Verdict.IsEqual() && !v.StatusOnly, s.cfg.Marks.Unproven(v.Output) > 0
 	s.update(v.Output, func(r *record) {
 		r.Last, r.Time = v.Summary, time.Now().UTC()
-		writeTime(s.cfg.Marks, lastNote, latest(r.Time, readTime(s.cfg.Marks, lastNote)))
+		note.LastVerified.Set(s.cfg.Marks, latest(r.Time, note.LastVerified.Get(s.cfg.Marks)))
 		if r.Last.Reason = mark.Clip(omitFlagAdvice(v.Reason)); equal {
 			r.Wait, r.Stalls, r.Equal, r.Partial = nil, 0, r.Time, false
 			if v.Retained == 0 {

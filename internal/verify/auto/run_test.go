@@ -11,6 +11,7 @@ import (
 
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/internal/test/env/virtual"
 	"cdcd/internal/verify"
 	"cdcd/internal/verify/decide"
@@ -156,7 +157,7 @@ func TestPruneRecords_ExpiresGuardsOfAbsentTables(t *testing.T) {
 				virtual.Sleep(time.Second)
 				playStep(t, s, step)
 			}
-			if got := len(s.cfg.Marks.Guarded()) + len(s.cfg.Marks.Notes(recordNote+"/")); got != want {
+			if got := len(note.Unproven.Names(s.cfg.Marks)) + len(note.Verification.Names(s.cfg.Marks)); got != want {
 				t.Errorf("%s: got %d notes, want %d", steps, got, want)
 			}
 			if strings.Contains(steps, "equal") && s.Summary().Last.IsZero() {

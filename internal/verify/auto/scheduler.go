@@ -13,6 +13,7 @@ import (
 	"cdcd/internal/base/throttle"
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/internal/verify"
 	"cdcd/internal/verify/repair"
 	"cdcd/schema"
@@ -104,7 +105,12 @@ func (s *Scheduler) notify() {
 
 // load returns the record of an output.
 func (s *Scheduler) load(o mark.Output) record {
-	r := parseRecord(s.cfg.Marks.Note(o.NoteName(recordNote)))
+	stored := note.Verification.Of(o)
+	r, err := parseRecord(stored.Get(s.cfg.Marks))
+	if err != nil { // package note cannot check the fields
+		s.cfg.Marks.Evict(stored.Name)
+		r = record{}
+	}
 	r.Output = o
 	return r
 }
@@ -115,7 +121,7 @@ func (s *Scheduler) update(o mark.Output, change func(*record)) {
 	defer s.mu.Unlock()
 	r := s.load(o)
 	change(&r)
-	s.cfg.Marks.SetNote(o.NoteName(recordNote), r.encode())
+	r.store(s.cfg.Marks)
 	s.notify()
 }
 

@@ -9,6 +9,7 @@ import (
 	"cdcd/internal/health/humanize"
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 )
 
 // summarize returns the fields of the summary that the outputs determine.
@@ -47,7 +48,7 @@ func (s *Scheduler) Summary() *status.VerificationSummary {
 		}
 		summary.Repairing = s.attached.Load() != nil && !v.repairs.IsZero() && !v.needsOperator && (running != nil || time.Since(v.repairs) < maxIdle)
 	}
-	summary.Last = latest(summary.Last, readTime(s.cfg.Marks, lastNote))
+	summary.Last = latest(summary.Last, note.LastVerified.Get(s.cfg.Marks))
 	summary.AutoRepair, summary.IntervalSeconds, summary.Running = s.cfg.Policy.Auto, s.cfg.Policy.Interval.Seconds(), running
 	if summary == (status.VerificationSummary{}) {
 		return nil
@@ -82,9 +83,10 @@ func (s *Scheduler) List() (list status.VerificationList, ok bool) {
 // ListStored is like [Scheduler.List] for a connector that does not run.
 func ListStored(connector string, set *mark.Set) status.VerificationList {
 	outputs := []status.Verification{}
-	for _, note := range set.Notes(recordNote + "/") {
-		r := parseRecord(note)
-		outputs = append(outputs, r.describe())
+	for _, stored := range note.Verification.All(set) {
+		if r, err := parseRecord(stored); err == nil { // otherwise the next session evicts it
+			outputs = append(outputs, r.describe())
+		}
 	}
 	slices.SortFunc(outputs, func(a, b status.Verification) int { return a.Output.Compare(b.Output) })
 	return status.VerificationList{VerificationSummary: summarize(connector, outputs), Outputs: outputs}

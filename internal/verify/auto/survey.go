@@ -8,6 +8,7 @@ import (
 
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 )
@@ -55,25 +56,23 @@ func (s *surveyor) refresh(now time.Time) (_ *survey, outdated bool) {
 		return s.last, s.changes != changes
 	}
 	s.noteSharing(now)
-	notes, since, marks := s.cfg.Marks.Notes(recordNote+"/"), s.readScheduleStart(now), s.cfg.Marks.Len()
+	since, marks := s.readScheduleStart(now), s.cfg.Marks.Len()
 	var plans []outputPlan
 	watched := map[schema.ID]bool{}
 	if running := s.progress.Load(); running != nil {
 		watched[running.Output.Table] = true
 	}
-	if s.cfg.Policy.IsEnabled() || len(notes) > 0 {
+	if s.cfg.Policy.IsEnabled() || len(note.Verification.Names(s.cfg.Marks)) > 0 {
 		marked, known := map[mark.Output]time.Time{}, map[mark.Output]time.Time{}
 		for _, o := range s.listOutputs() {
-			name := o.NoteName(recordNote)
-			at := s.observe(o, parseRecord(notes[name]), since, now)
+			at := s.observe(o, since, now)
 			marked[o], known[o], marks = at.marked, at.known, marks-len(at.marks)
 			plans = append(plans, s.planOutput(&at))
 			watched[o.Table] = watched[o.Table] || at.Wait != nil
-			delete(notes, name)
 		}
 		s.marked, s.known = marked, known
 	}
-	s.pruneRecords(notes, now)
+	s.pruneRecords(now)
 	s.tables.retain(watched)
 	s.changes, s.began, s.took, s.hasOrphans = changes, now, time.Since(now), marks > 0
 	s.publish(plans)
@@ -83,7 +82,7 @@ func (s *surveyor) refresh(now time.Time) (_ *survey, outdated bool) {
 // refreshOutput includes the result of a run in the survey.
 func (s *surveyor) refreshOutput(o mark.Output, now time.Time) {
 	if i, found := s.last.find(o); found {
-		at, plans := s.observe(o, s.load(o), now, now), slices.Clone(s.last.plans)
+		at, plans := s.observe(o, now, now), slices.Clone(s.last.plans)
 		s.marked[o], plans[i] = at.marked, s.planOutput(&at)
 		s.publish(plans)
 	}
@@ -112,8 +111,8 @@ func (s *surveyor) publish(plans []outputPlan) {
 }
 
 // observe adds the facts that are not stored to the record of an output.
-func (s *surveyor) observe(o mark.Output, r record, since, now time.Time) situation {
-	r.Output = o
+func (s *surveyor) observe(o mark.Output, since, now time.Time) situation {
+	r := s.load(o)
 	at := situation{record: r, marks: s.cfg.Marks.MarksOf(o), known: cmp.Or(s.known[o], now)}
 	if len(at.listUnhandled(s.cfg.Identity)) > 0 {
 		at.marked = cmp.Or(s.marked[o], now)
@@ -146,11 +145,11 @@ func (s *surveyor) observe(o mark.Output, r record, since, now time.Time) situat
 // readScheduleStart returns the time since which the connector has a schedule, and stores it the first time.
 func (s *Scheduler) readScheduleStart(now time.Time) time.Time {
 	if s.cfg.Policy.Interval == 0 {
-		s.cfg.Marks.SetNote(scheduleNote, "")
+		note.ScheduleStart.Delete(s.cfg.Marks)
 		return now
 	}
-	since := cmp.Or(readTime(s.cfg.Marks, scheduleNote), now)
-	writeTime(s.cfg.Marks, scheduleNote, since)
+	since := cmp.Or(note.ScheduleStart.Get(s.cfg.Marks), now)
+	note.ScheduleStart.Set(s.cfg.Marks, since)
 	return since
 }
 

@@ -1,12 +1,12 @@
 package released_test
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/internal/test/suite/released"
 	"cdcd/sink/kafka"
 )
@@ -42,10 +42,11 @@ func testMarkBackup(t *testing.T, release released.Release) {
 			t.Fatal(err)
 		}
 		topics := restored.Topics()
-		for key := range want["topics"].(map[string]any) {
-			if note, ok := strings.CutPrefix(key, "/"); ok {
-				topics[key] = restored.Note(note)
-			}
+		for _, n := range restored.ListNotes() {
+			topics[n.String()] = restored.ReadNote(n)
+		}
+		if unreadable := note.FindUnreadable(restored); len(unreadable) > 0 {
+			t.Errorf("%s: cannot read the notes %v", name, unreadable)
 		}
 		if diff := cmp.Diff([]any{want["put"], want["topics"]}, plain(t, []any{restored.List(), topics})); diff != "" {
 			t.Errorf("%s: the marks or notes differ (-want +got):\n%s", name, diff)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"cdcd/internal/mark/note"
 	"cdcd/internal/test/env/simnet"
 	"cdcd/internal/test/env/virtual"
 	"cdcd/offsets"
@@ -84,7 +85,7 @@ func replaceRaft(w *world, r *raft) {
 	hasLists := func(t *schema.Table) bool {
 		return t.Lists != "" && t.Lists != "unknown" && t.Version <= stored.State.Schema
 	}
-	keepsNote := read(r, func(s *offsets.State) bool { return new(s.Marks(connectorName).Clone()).Note("previous-config") != "" })
+	keepsNote := read(r, func(s *offsets.State) bool { return note.PreviousConfig.Get(s.Marks(connectorName)) != "" })
 	if w.trace.occurred("effect", notedEdit) && !keepsNote && !slices.ContainsFunc(w.cluster.raft.history(), hasLists) {
 		w.ledger.declare(damage{source: "lost-previous-lists", evidence: byNothing, defects: lacksChanges | unfinished, through: untilNextStart})
 	}

@@ -6,6 +6,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/offsets"
 )
 
@@ -73,7 +74,8 @@ func (m *commitMonitor) isMarked(topic string, d damage) bool {
 	admits := func(k mark.Mark) bool {
 		return matches(topicOf(m.settings, k.Output), topic) && defectsOf(k)&d.defects != 0
 	}
-	return slices.ContainsFunc(set.List(), admits) || (d.source == "cascade" && set.Note("cascade-backlog")+set.Note("cascade-unchecked") != "")
+	_, hasBacklog := note.CascadeBacklog.Lookup(&set)
+	return slices.ContainsFunc(set.List(), admits) || (d.source == "cascade" && (hasBacklog || note.CascadeUnchecked.Get(&set)))
 }
 
 // keepsOldRow reports whether the last record of some key has a state that the operation has ended.

@@ -6,6 +6,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/internal/mark/note"
 	"cdcd/schema"
 )
 
@@ -13,21 +14,21 @@ func TestUnproven_OutlastsDismissalAndRename(t *testing.T) {
 	from, to := Output{Table: schema.ID{Name: "a"}, Contract: "c"}, Output{Table: schema.ID{Name: "b"}, Contract: "c"}
 	r := NewRecorder(Config{Logger: zap.NewNop()})
 	r.Put(Mark{Key: Key{from, Source}})
-	r.SetNote(from.NoteName(VerifyNote), "record")
+	note.Verification.Of(from).Set(r, []byte("{}"))
 	serial := r.Unproven(from)
 	if _, err := r.Clear(t.Context(), Selector{Through: math.MaxUint64}, "dismissal"); err != nil {
 		t.Fatal(err)
 	}
 	r.Move(from, to)
-	if r.Trust(to, serial-1); serial == 0 || r.Unproven(to) != serial || r.Note(to.NoteName(VerifyNote)) != "record" {
-		t.Errorf("got the notes %v, want the serial %d", r.Notes(""), serial)
+	if r.Trust(to, serial-1); serial == 0 || r.Unproven(to) != serial || note.Verification.Of(to).Get(r) == nil {
+		t.Errorf("got the notes %v, want the serial %d", r.ListNotes(), serial)
 	}
 	if r.Complete(to, serial-1); r.Omitted(to) != serial {
-		t.Errorf("got the notes %v, want the dismissal", r.Notes(""))
+		t.Errorf("got the notes %v, want the dismissal", r.ListNotes())
 	}
 	r.Complete(to, serial)
-	if r.Trust(to, serial); len(r.Notes("")) != 1 {
-		t.Errorf("got the notes %v, want only the record", r.Notes(""))
+	if r.Trust(to, serial); len(r.ListNotes()) != 1 {
+		t.Errorf("got the notes %v, want only the record", r.ListNotes())
 	}
 	r = NewRecorder(Config{})
 	if r.Distrust([]Output{to}); r.Unproven(to) == 0 {
@@ -40,7 +41,7 @@ func TestUnproven_OutlastsDismissalBeforeStart(t *testing.T) {
 	for name, put := range map[string]func(*rig){
 		"failure": func(g *rig) { g.Put(all) },
 		"reset": func(g *rig) {
-			g.check(g.raft.UpdateMarks(t.Context(), Update{Put: []Mark{all}, Topics: UnprovenUpdate(all).Topics}))
+			g.check(g.raft.UpdateMarks(t.Context(), NewUpdate(all)))
 		},
 	} {
 		g := newRig(t)
@@ -50,8 +51,8 @@ func TestUnproven_OutlastsDismissalBeforeStart(t *testing.T) {
 		g.crash()
 		g.expect("")
 		for table, want := range map[string]bool{"a": true, "late": true, "early": false} {
-			if got := g.Unproven(Output{Table: tableID(table)}) > 0; got != want || g.Note(unprovenNote+allOutputs) != "" {
-				t.Errorf("%s: table %s is unproven: %t; notes: %v", name, table, got, g.Notes(""))
+			if got := g.Unproven(Output{Table: tableID(table)}) > 0; got != want || g.ReadNote(note.Unproven.Of(Output{}).Name) != "" {
+				t.Errorf("%s: table %s is unproven: %t; notes: %v", name, table, got, g.ListNotes())
 			}
 		}
 	}

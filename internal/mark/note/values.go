@@ -1,0 +1,123 @@
+package note
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"time"
+
+	"cdcd/event"
+	"cdcd/schema"
+)
+
+// Backlog is the value of [CascadeBacklog].
+type Backlog struct {
+	Tables   []TableChanges `json:"tables,omitempty"`
+	Archived bool           `json:"archived,omitempty"` // it includes rows that the archive omits
+	// Overflow means that the changes were too many to store. The other fields are then zero.
+	Overflow bool `json:"-"`
+}
+
+// TableChanges holds the changes of one table.
+type TableChanges struct {
+	schema.ID
+	Changes
+}
+
+// Changes summarizes deletes and updates.
+type Changes struct {
+	Deleted   bool     `json:"deleted,omitempty"`
+	AnyColumn bool     `json:"any,omitempty"`
+	Columns   []string `json:"columns,omitempty"`
+	// Unnamed has the indexes of the columns, out of Width, that changed while the definition was unknown.
+	Unnamed []int `json:"unnamed,omitempty"`
+	Width   int   `json:"width,omitempty"`
+}
+
+func asBacklog() codec[Backlog] {
+	const maxBytes, overflow = 8 << 10, "1"
+	object := asJSON[Backlog]()
+	encode := func(b Backlog) string {
+		stored := object.encode(b)
+		if b.Overflow || len(stored) > maxBytes {
+			return overflow
+		}
+		return stored
+	}
+	decode := func(stored string) (Backlog, bool) {
+		if stored == overflow {
+			return Backlog{Overflow: true}, true
+		}
+		return object.decode(stored)
+	}
+	return codec[Backlog]{encode, decode}
+}
+
+// Copy is the value of [Shadow].
+type Copy struct {
+	Version   schema.Version                 `json:"version"` // the definition that the changes led to
+	Origins   map[string]schema.ColumnOrigin `json:"origins"`
+	Restricts bool                           `json:"restricts,omitempty"` // see [schema.RestrictsRows]
+	Relaxes   bool                           `json:"relaxes,omitempty"`   // a constraint was dropped, or not copied
+}
+
+// Format holds the digests of a topic's name and of sample keys. The zero value means unknown.
+type Format struct{ Topic, Keys string }
+
+// Formats is the value of [KeyFormat].
+type Formats struct {
+	Current Format
+	// Previous applies to the table versions up to Until, whose rows the stream may repeat. Until is 0
+	// unless DDL has changed the format.
+	Previous Format
+	Until    schema.Version
+}
+
+// Contains reports whether f is a known format of a table version.
+func (s Formats) Contains(f Format, v schema.Version) bool {
+	return f == s.Current || (s.Until > 0 && f == s.Previous && v <= s.Until)
+}
+
+var storedFormats = regexp.MustCompile(`^([0-9a-f]*) ([0-9a-f]*)(?:;(\d+);([0-9a-f]*) ([0-9a-f]*))?$`)
+
+func asFormats() codec[Formats] {
+	encode := func(s Formats) string {
+		current := s.Current.Topic + " " + s.Current.Keys
+		if s.Until == 0 {
+			return current
+		}
+		return fmt.Sprintf("%s;%d;%s %s", current, s.Until, s.Previous.Topic, s.Previous.Keys)
+	}
+	decode := func(stored string) (Formats, bool) {
+		m := storedFormats.FindStringSubmatch(stored)
+		if m == nil {
+			return Formats{}, false
+		}
+		s := Formats{Current: Format{m[1], m[2]}}
+		if m[3] == "" {
+			return s, true
+		}
+		until, err := strconv.ParseUint(m[3], 10, 64)
+		s.Previous, s.Until = Format{m[4], m[5]}, schema.Version(until)
+		return s, err == nil && until > 0
+	}
+	return codec[Formats]{encode, decode}
+}
+
+// SoleWriter is the value of [TopicWriter]. It outlasts its output.
+type SoleWriter struct {
+	Output Output    `json:"output,omitzero"` // zero while the topic is shared
+	Since  time.Time `json:"since,omitzero"`  // zero if no survey has seen another writer
+}
+
+// Checkpoint is a committed version of the schema history, with its position.
+type Checkpoint struct {
+	Version  schema.Version `json:"version"`
+	Position event.Position `json:"position"`
+}
+
+// Checkpoints is the value of [SchemaCheckpoints].
+type Checkpoints struct {
+	Expired     schema.Version `json:"expired,omitempty"`     // the version of the last expired checkpoint
+	Checkpoints []Checkpoint   `json:"checkpoints,omitempty"` // the later ones, oldest first
+}
