@@ -29,7 +29,11 @@ func (s *State) updateMarks(c UpdateMarks) error {
 		return fmt.Errorf("%w: %s", ErrUnknownConnector, c.Connector)
 	}
 	if c.Session != 0 && c.Session < conn.session.ID {
-		c.Update.Topics = note.FenceLevel4(c.Update.Topics)
+		if s.level >= Level5 {
+			c.Update.Topics = note.Fence(&conn.marks, c.Update.Topics)
+		} else {
+			c.Update.Topics = note.FenceLevel4(c.Update.Topics)
+		}
 	}
 	conn.marks.Apply(c.Update)
 	return nil

@@ -52,6 +52,7 @@ func TestUpdateMarks_OutdatedSession(t *testing.T) {
 	outdated := map[string]string{"/verify-since": "old", "/omitted/all": "", "/used-topics": "", "/hiding-rules": "old", "topic": "old", "/unproven/all": "7"}
 	for level, want := range map[Level]map[string]string{
 		Level4: {"/verify-since": "new", "/hiding-rules": "old", "topic": "old"},
+		Level5: {"/verify-since": "new", "/omitted/all": "1", "/used-topics": "due", "/hiding-rules": "new", "topic": "old", "/unproven/all": "7"},
 	} {
 		s := play(t, SetLevel{level}, session("c", 1, 1), session("c", 2, 1), set(2, current), set(1, outdated))
 		if got := s.Marks("c").Export().Topics; !maps.Equal(got, want) {
