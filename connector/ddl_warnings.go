@@ -10,6 +10,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/connector/internal/advice"
+	"cdcd/connector/internal/detect"
 	"cdcd/connector/internal/routing"
 	"cdcd/connector/internal/unlogged"
 	"cdcd/event"
@@ -40,7 +41,7 @@ type warningTracker struct {
 func (s *session) newWarningTracker(ctx context.Context, info source.ServerInfo) (*warningTracker, error) {
 	records, err := advice.NewCompatChecker(ctx, s.cfg, nil, s.log)
 	return &warningTracker{s.at.tracker, s, info, unlogged.NewDetector(unlogged.Config{
-		Connector: &s.cfg, Tracker: s.at.tracker, Records: records, Marks: s.marks, Rekeys: s.keys.rekeys,
+		Connector: &s.cfg, Tracker: s.at.tracker, Records: records, Marks: s.marks, Rekeys: s.out.causes.Rekeys,
 		IsVisible: func(id schema.ID) bool {
 			tracksAll := trackerOptions(&s.cfg) == nil // otherwise a newly captured database may lack tables
 			return tracksAll && (s.cfg.Filter.Table(id) || s.info.Grants.HasOn(source.PrivilegeSelect, id))
@@ -171,7 +172,7 @@ func (s *session) warnDroppedDatabase(d schema.DDL, history []*schema.Table) {
 	}
 	exists := map[schema.ID]bool{}
 	for _, t := range history {
-		if exists[t.ID] = true; t.ID.Database != ids[0].Database || !isExisting(t) {
+		if exists[t.ID] = true; t.ID.Database != ids[0].Database || !detect.Exists(t) {
 			delete(exists, t.ID)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
+	"cdcd/connector/internal/detect"
 	"cdcd/event"
 	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/internal/test/oracle/golden"
@@ -118,7 +119,7 @@ func replayCase(t *testing.T, c *golden.Case, cfg config.Config) ([]golden.Recor
 	}
 	out := &collector{partitions: uint32(max(1, cfg.Topics.Partitions))}
 	conn := testSession(cfg, Deps{Store: NewMemory(event.State{}), Metrics: NewMetrics("c", nil), Workers: 4})
-	if conn.keys, err = newKeyChecker(t.Context(), cfg.Format, conn.out); err != nil {
+	if err := conn.out.causes.Begin(t.Context(), detect.Session{Connector: &conn.cfg, Encoder: encoder}); err != nil {
 		t.Fatal(err)
 	}
 	conn.encoder, conn.cfg.Heartbeat.Query = encoder, "" // the binlog contains the query's effects

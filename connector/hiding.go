@@ -25,7 +25,7 @@ func (s *session) openLedger(ctx context.Context, b *startPoint, history []*sche
 		IsPending: func(id schema.ID) (bool, error) { return s.isPending(ctx, id) },
 		Mark: func(id schema.ID, reason mark.Reason, cause string) {
 			if s.at == nil { // the recorder has no tables yet
-				s.marks.Put(newMark(mark.Output{Table: id}, reason, cause, b.state))
+				s.marks.Put(mark.After(b.state, mark.Output{Table: id}, reason, cause))
 			} else {
 				s.marks.Add(mark.Of(reason, id), cause)
 			}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"cdcd/connector/internal/detect"
 	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
@@ -168,4 +169,17 @@ func (o *output) readSinkTables(ctx context.Context) ([]*schema.Table, error) {
 		return nil, fmt.Errorf("read the schema history from the state topic: %w", err)
 	}
 	return tables, nil
+}
+
+// findDropped returns the version that last removed each table of a schema history.
+func findDropped(history []*schema.Table) map[schema.ID]schema.Version {
+	dropped, exists := map[schema.ID]schema.Version{}, map[schema.ID]bool{}
+	for _, t := range history {
+		now := detect.Exists(t)
+		if exists[t.ID] && !now {
+			dropped[t.ID] = t.Version
+		}
+		exists[t.ID] = now
+	}
+	return dropped
 }

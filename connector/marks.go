@@ -1,19 +1,20 @@
 package connector
 
 import (
-	"cmp"
 	"context"
-	"maps"
-	"slices"
+	"errors"
 
+	"cdcd/binlog"
+	"cdcd/connector/config"
+	"cdcd/connector/internal/detect"
 	"cdcd/connector/internal/routing"
 	"cdcd/connector/internal/scope"
+	"cdcd/event"
 	"cdcd/internal/base/message"
 	"cdcd/internal/mark"
-	"cdcd/internal/position"
 	"cdcd/offsets"
-	"cdcd/schema"
-	"cdcd/sink/target"
+	"cdcd/retry"
+	"cdcd/source"
 )
 
 func (c *Connector) newRecorder() *mark.Recorder {
@@ -41,75 +42,60 @@ func (c *Connector) describeUnstored() string {
 		"run cdcd marks list " + message.ShellWord(c.cfg.Name)
 }
 
-// loadMarks reads the marks after a takeover. last is the newest state record, or nil.
-func (o *output) loadMarks(ctx context.Context, last *target.StateRecord) error {
-	if err := o.marks.Load(ctx); err != nil {
-		return err
-	}
-	if err := o.marks.Attach(ctx, o.backup, cmp.Or(last, &target.StateRecord{}).MarkStamp); err != nil {
-		return err
-	}
-	o.marks.EvictUnreadable()
-	return nil
+// newObserver returns the observer of a session. sink is the innermost one.
+func (r *runner) newObserver(ctx context.Context, out *output, sink any) *detect.Observer {
+	cfg := detect.Config{Connector: &r.cfg, Marks: out.marks, Verifications: r.connector.verifications, Logger: r.log, LoadHistory: out.loadHistory}
+	cfg.Backup, _ = sink.(mark.Backup)
+	cfg.Watchable, _ = sink.(mark.Watchable)
+	cfg.Ends, _ = out.store.(mark.EndsMirror)
+	return detect.New(ctx, cfg)
 }
 
-// trackTables passes the captured tables of a start point to the recorder.
-func (s *session) trackTables(b *startPoint) {
-	tables := b.tracker.Tables()
-	for id := range b.tracker.Unread() {
-		tables = append(tables, &schema.Table{ID: id})
-	}
-	maps.DeleteFunc(s.out.dropped, func(id schema.ID, _ schema.Version) bool { return !routing.PublishesRows(s.cfg.Filter, id) })
-	if gtids := s.info.Position.GTIDs; gtids != nil {
-		executed, _ := position.ParseSet(s.info.Flavor, gtids.String()) // a verification checks this again
-		s.marks.SetOmitsSources(executed.HasOther(s.cfg.Sources.Published()))
-	}
-	s.marks.SetTables(slices.DeleteFunc(tables, func(t *schema.Table) bool { return !routing.PublishesRows(s.cfg.Filter, t.ID) }), s.out.dropped)
-	if b.state.Split == nil { // otherwise the configuration is not committed yet
-		s.marks.Prune()
+// Marks returns the marks and notes to store before a planned reset.
+func (s Offsets) Marks(plan ResetPlan) mark.Update { return s.describeReset(plan).Update() }
+
+func (s Offsets) describeReset(plan ResetPlan) detect.Reset {
+	return detect.Reset{
+		Last: s.lastState(), Kafka: s.kafkaState(), Next: plan.State, Tables: s.Raft.Tables,
+		HasRun: s.Raft.Tables > 0 || s.Kafka.Last != nil, LacksPosition: plan.lacksPosition, Cancelled: s.cancelledJobs(plan.State),
 	}
 }
 
-// trackChanges passes the captured tables that a statement has changed to the recorder.
-func (s *session) trackChanges(ctx context.Context, changes []schema.Change) error {
-	final, created := map[schema.ID]*schema.Table{}, map[schema.ID]*schema.Table{}
-	for _, ch := range changes {
-		for _, t := range ch.Stored() {
-			if !ch.Absent && routing.PublishesRows(s.cfg.Filter, t.ID) {
-				final[t.ID] = t
-			}
-		}
-	}
-	for id, t := range final { // first, so that a table never shares its topic with its former name
-		if !isExisting(t) {
-			s.keys.follow(id, s.marks.SetTable(id, nil), nil)
-			delete(final, id)
-		}
-	}
-	for id, t := range final {
-		if s.marks.IsUnknown(id) {
-			created[id] = t
-		}
-		before := s.marks.SetTable(id, t)
-		if s.keys.follow(id, before, t); before == nil {
-			s.verifications.NoteCreated(t)
-		}
-	}
-	return s.markCreated(ctx, created)
+// NoteReplaced returns an update of the connector's marks that must be stored before an edit of its lists
+// or routing, at level 4. The update is empty, and parseReplaced is not called, if the next start can
+// already detect the edit. It uses only History, Key, Stored and the name of Config.
+func (c TopicChange) NoteReplaced(marks *mark.Set, parseReplaced func() (config.Config, error)) mark.Update {
+	recorder := routing.Recorder{Config: &c.Config, Key: c.Key, Durable: true}
+	return detect.NoteReplaced(marks, recorder, recordedAt(c.History, c.Stored.Schema).lists, parseReplaced)
 }
 
-// findDropped returns the version that last removed each table of a schema history.
-func findDropped(history []*schema.Table) map[schema.ID]schema.Version {
-	dropped, exists := map[schema.ID]schema.Version{}, map[schema.ID]bool{}
-	for _, t := range history {
-		now := isExisting(t)
-		if exists[t.ID] && !now {
-			dropped[t.ID] = t.Version
-		}
-		exists[t.ID] = now
+// markFailure marks all outputs if the error of a session shows that published changes were undone. The
+// next session may find no evidence of that.
+func (r *runner) markFailure(ctx context.Context, err error) {
+	// Another server of a list may have the transactions that a replica or a promoted server lacks.
+	isLost := errors.Is(err, source.ErrReset) && !r.selector.UsesReplica() || errors.Is(err, errDiverged) && r.servers == nil
+	switch {
+	case err == nil, isRetryable(err):
+	case isLost, errors.Is(err, binlog.ErrReplaced):
+		r.markUndone(ctx, detect.LostTransactions, r.status.lastState())
+	case errors.Is(err, ErrUndecided), errors.Is(err, ErrUndoneSplit):
+		r.markUndone(ctx, "the server rolled back a transaction whose rows were published", r.status.lastState())
 	}
-	return dropped
 }
 
-// isExisting reports whether a history entry is that of a table, whose definition may be unknown.
-func isExisting(t *schema.Table) bool { return t.IsTable() && (!t.Dropped || t.Unread != "") }
+// markUndone stores a [mark.Source] of all outputs, even if the connector is stopping.
+func (r *runner) markUndone(ctx context.Context, cause string, after event.State) {
+	r.connector.marks.Put(mark.After(after, mark.Output{}, mark.Source, cause))
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
+	defer cancel()
+	_ = r.connector.marks.Flush(ctx) // Put has logged the mark, and a running recorder retries
+}
+
+// flushMarks stores the marks of a connector that has failed, even if that must wait for an election.
+func (r *runner) flushMarks(ctx context.Context) {
+	backoff := retry.Backoff{Min: minBackoff, Max: maxBackoff}
+	_ = backoff.Do(ctx, func() (bool, error) { // the marks are logged, and the status has the connector's error
+		err := r.connector.marks.Flush(ctx)
+		return errors.Is(err, ErrUnavailable), err
+	})
+}

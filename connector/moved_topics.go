@@ -6,6 +6,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
@@ -26,9 +27,9 @@ func (r *reconfiguration) applyRouting(ctx context.Context, previous routing.Rec
 	default:
 		r.restartSnapshots(moved)
 		r.warnMoved(moved)
-		r.markUnpublished(ctx, routing.SelectIDs(moved, nil), "the table's topic has changed, and the new topic lacks the existing rows")
+		r.causes().SkipSnapshot(ctx, routing.SelectIDs(moved, nil), "the table's topic has changed, and the new topic lacks the existing rows")
 	}
-	return r.markReturned(ctx, ids)
+	return r.causes().AddTables(ctx, ids)
 }
 
 // restartSnapshots restarts the unfinished snapshots of moved tables, because their first rows went
@@ -51,7 +52,7 @@ func (r *reconfiguration) backfillMoved(tables []*schema.Table) {
 	for _, t := range tables {
 		moved = append(moved, event.Backfill{Table: t.ID})
 	}
-	r.log.Info("backfilling tables whose topics have changed", tableFields(moved)...)
+	r.log.Info("backfilling tables whose topics have changed", advice.TableFields(moved)...)
 	r.queue.RestartBackfills(moved...)
 }
 
@@ -62,6 +63,6 @@ func (r *reconfiguration) warnMoved(tables []*schema.Table) {
 	}
 	for _, command := range commands {
 		r.log.Warn("the topics of tables have changed, and the new topics lack the existing rows; run the given command to snapshot them",
-			append(tableFields(routing.SelectIDs(tables, nil)), zap.String("command", command))...)
+			append(advice.TableFields(routing.SelectIDs(tables, nil)), zap.String("command", command))...)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/conditions"
+	"cdcd/connector/internal/detect"
 	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
@@ -30,19 +30,15 @@ type output struct {
 	guarantee plan.Guarantee
 	store     Store
 	marks     *mark.Recorder
-	backup    mark.Backup    // the sink inside sink, if it keeps a copy of the marks
-	watchable mark.Watchable // the sink inside sink, if it can detect lost records
-	watch     mark.Watch     // nil if watchable is
-	replacer  tableReplacer  // the sink inside sink, if it keeps a copy of the schema history
+	causes    *detect.Observer
+	replacer  tableReplacer // the sink inside sink, if it keeps a copy of the schema history
 	sealer    conditions.Sealer
 	log       *zap.Logger
 
-	sinkVersion      schema.Version               // the version in the state topic at the takeover
-	pruned           bool                         // the history had a floor at the start
-	dropped          map[schema.ID]schema.Version // see findDropped; set by restoreTracker
-	writing, tracked atomic.Bool                  // the takeover has ended; the recorder has the tables
-	checked          sync.Map                     // its keys are the outputs that keyChecker.check has seen
-	acknowledged     atomic.Pointer[event.State]  // see [plan.Memory.Acknowledged]
+	sinkVersion  schema.Version               // the version in the state topic at the takeover
+	pruned       bool                         // the history had a floor at the start
+	dropped      map[schema.ID]schema.Version // see findDropped; set by restoreTracker
+	acknowledged atomic.Pointer[event.State]  // see [plan.Memory.Acknowledged]
 }
 
 // openOutput opens the sink. The caller must call closeOutput.
@@ -64,10 +60,8 @@ func (r *runner) openOutput(ctx context.Context) (*output, error) {
 	if o.dedup, _ = opened.(target.Deduplicator); o.dedup != nil {
 		o.guarantee |= plan.Deduplicated
 	}
-	o.backup, _ = sinkwrap.Unwrap(opened).(mark.Backup)
-	o.watchable, _ = sinkwrap.Unwrap(opened).(mark.Watchable)
 	o.replacer, _ = sinkwrap.Unwrap(opened).(tableReplacer)
-	o.openWatch(ctx, &r.cfg)
+	o.causes = r.newObserver(ctx, o, sinkwrap.Unwrap(opened))
 	if o.sink, err = r.large.Wrap(sink, isAtomic); err != nil {
 		return nil, errors.Join(err, sink.Close())
 	}
@@ -79,8 +73,7 @@ func (r *runner) openOutput(ctx context.Context) (*output, error) {
 func (r *runner) closeOutput(ctx context.Context, o *output) {
 	defer r.status.fenced.Store(false)
 	o.drain(ctx)
-	o.mirrorEnds(nil)
-	o.marks.EndSession()
+	o.causes.End()
 	if state := o.acknowledged.Load(); state != nil {
 		r.memory.start.Acknowledged = *state
 	}
@@ -133,7 +126,7 @@ func (o *output) drain(ctx context.Context) {
 	if err := o.sink.Flush(flushCtx); err != nil {
 		o.log.Warn("stopped before the sink acknowledged all records; they will be sent again", zap.Error(err))
 	}
-	if err := errors.Join(o.sink.Close(), o.store.Flush(flushCtx), o.marks.Flush(flushCtx), o.flushEnds(flushCtx)); err != nil {
+	if err := errors.Join(o.sink.Close(), o.store.Flush(flushCtx), o.causes.Flush(flushCtx)); err != nil {
 		o.log.Warn("stopped before the last position was stored; records after the stored position will be sent again", zap.Error(err))
 	}
 }

@@ -11,12 +11,11 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/advice"
+	"cdcd/connector/internal/detect"
 	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
-	"cdcd/internal/mark"
-	"cdcd/internal/mark/note"
 	"cdcd/offsets"
 	"cdcd/schema"
 )
@@ -48,25 +47,32 @@ func recordedAt(history []*schema.Table, version schema.Version) (last recordedC
 // start point.
 type reconfiguration struct {
 	database
-	cfg              *config.Config
-	log              *zap.Logger
-	out              *output
-	filterUsed       func(context.Context, []mark.Output, *schema.Tracker) ([]mark.Output, error)
-	distrustRerouted func(context.Context, []mark.Output, *schema.Tracker) error
-	recorder         routing.Recorder
-	recordsLists     bool // the schema history may contain lists
-	at               *startPoint
-	queue            jobs.Queue // the jobs in at
+	cfg          *config.Config
+	log          *zap.Logger
+	out          *output
+	recorder     routing.Recorder
+	recordsLists bool // the schema history may contain lists
+	at           *startPoint
+	queue        jobs.Queue // the jobs in at
 }
 
 func (s *session) reconfigure(at *startPoint) *reconfiguration {
 	_, inMemory := s.deps.Store.(*Memory)
 	_, clustered := s.deps.Store.(Clustered)
 	return &reconfiguration{
-		database: s.database, cfg: &s.cfg, log: s.log, out: s.out, filterUsed: s.filterUsed, distrustRerouted: s.distrustRerouted, at: at, queue: s.queueIn(&at.state),
+		database: s.database, cfg: &s.cfg, log: s.log, out: s.out, at: at, queue: s.queueIn(&at.state),
 		recorder:     routing.Recorder{Config: &s.cfg, Key: s.deps.Key, Durable: !inMemory || s.out.guarantee.StoresState(), MaxBytes: maxRecordedBytes},
 		recordsLists: s.cfg.Snapshot.NewTables || clustered && s.out.isFinalized(),
 	}
+}
+
+// causes returns the detection of causes for the current state of the start point.
+func (r *reconfiguration) causes() *detect.Start {
+	return r.out.causes.Start(detect.Point{
+		Server: r.info, Tracker: r.at.tracker, State: r.at.state, Dropped: r.out.dropped,
+		Recorder: r.recorder, PreviousLists: r.at.previous.lists, PreviousContracts: r.at.previous.contracts,
+		Snapshots: r.at.snapshot != nil, Reconfigured: r.at.reconfigured,
+	})
 }
 
 // initializeLists returns the history entries to store with newly loaded definitions. If a
@@ -124,7 +130,7 @@ func (b *startPoint) addEntry(entry *schema.Table) []*schema.Table {
 // apply updates the lists, contracts and backfills for the current configuration.
 func (r *reconfiguration) apply(ctx context.Context) error {
 	before := r.at.state
-	if err := r.markHidden(ctx); err != nil {
+	if err := r.causes().EditHiding(ctx); err != nil {
 		return err
 	}
 	if err := r.applyContracts(ctx); err != nil {
@@ -145,7 +151,7 @@ func (r *reconfiguration) applyContracts(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := r.markReturnedContracts(ctx, history); err != nil {
+	if err := r.causes().EditContracts(ctx, history); err != nil {
 		return err
 	}
 	entries, err := r.at.setContracts(edited)
@@ -153,7 +159,7 @@ func (r *reconfiguration) applyContracts(ctx context.Context) error {
 		return err
 	}
 	if added := history.AddedBackfills(r.cfg.Format.Contracts, r.at.state.Signals.Backfilling(), r.at.tracker); len(added) > 0 {
-		r.log.Info("backfilling contracts", tableFields(added)...)
+		r.log.Info("backfilling contracts", advice.TableFields(added)...)
 		r.queue.AddBackfills(added...)
 	}
 	r.skipUnpublished()
@@ -174,17 +180,16 @@ func (r *reconfiguration) skipUnpublished() {
 func (r *reconfiguration) applyLists(ctx context.Context) error {
 	if !r.recordsLists {
 		if _, clustered := r.out.store.(Clustered); clustered {
-			note.PreviousConfig.Set(r.out.marks, encodeNote(r.recorder))
+			r.causes().NoteConfig()
 		}
 		return nil
 	}
 	recorder, stored := r.recorder, r.at.tracker.Lists()
 	recorded := recorder.Decode(stored)
-	previous := r.completeRecord(recorded)
+	previous := r.causes().CompleteRecord(recorded)
 	next := recorder.NewRecord(previous)
 	if recorder.HasUnknownChange(previous) {
-		const cause = "the table lists or topic names have changed, and cannot be compared with the previous ones without cluster.secret"
-		r.out.marks.Put(newMark(mark.Output{}, mark.Skipped, cause, r.at.state))
+		r.causes().EditUnknown()
 	}
 	if err := r.applyRouting(ctx, previous); err != nil {
 		return err
@@ -204,10 +209,6 @@ func (r *reconfiguration) applyLists(ctx context.Context) error {
 // encodeLists returns the current lists and routing for the schema history.
 func (r *reconfiguration) encodeLists() (string, error) {
 	return r.recorder.Encode(new(r.recorder.NewRecord(routing.Record{})))
-}
-
-func tableFields[T fmt.Stringer](ids []T) []zap.Field {
-	return []zap.Field{zap.Int("count", len(ids)), zap.Stringers("tables", ids[:min(len(ids), advice.MaxLoggedNames)])}
 }
 
 // handleAddedTables requests the backfill of the captured tables that the previous lists excluded. Without
@@ -231,13 +232,13 @@ func (r *reconfiguration) handleAddedTables(ctx context.Context, lists string) e
 	}
 	// The topic of a dropped table lacks its deletes too.
 	named, omitted := routing.SelectAdded(r.cfg, previous.Table, slices.AppendSeq(slices.Clone(ids), maps.Keys(r.out.dropped)))
-	if err := r.markReturned(ctx, slices.Concat(named, omitted)); err != nil {
+	if err := r.causes().AddTables(ctx, slices.Concat(named, omitted)); err != nil {
 		return err
 	}
 	if !r.cfg.Snapshot.NewTables { // after an error, the warning names only the tracked tables
 		if added, _ := routing.SelectAdded(r.cfg, previous.Table, ids); len(added) > 0 || err != nil {
-			r.log.Warn("the topics of added tables lack any existing rows; snapshot these tables", append(tableFields(added), zap.Error(err))...)
-			r.markUnpublished(ctx, added, "the table was added without a snapshot")
+			r.log.Warn("the topics of added tables lack any existing rows; snapshot these tables", append(advice.TableFields(added), zap.Error(err))...)
+			r.causes().SkipSnapshot(ctx, added, "the table was added without a snapshot")
 			// The history lists an untracked table as dropped.
 			r.out.marks.SetUnknown(slices.DeleteFunc(added, func(id schema.ID) bool { return r.at.tracker.Table(id) != nil }))
 		}
@@ -257,14 +258,14 @@ func (r *reconfiguration) backfillAdded(previous *config.Filter, ids []schema.ID
 	}
 	ids, skipped := routing.SelectAdded(r.cfg, previous.Table, ids)
 	if len(skipped) > 0 {
-		r.log.Warn("added tables are not backfilled, because snapshot.include.collection.list omits them", tableFields(skipped)...)
+		r.log.Warn("added tables are not backfilled, because snapshot.include.collection.list omits them", advice.TableFields(skipped)...)
 	}
 	var added []event.Backfill
 	for _, id := range ids {
 		added = append(added, event.Backfill{Table: id})
 	}
 	if len(added) > 0 {
-		r.log.Info("backfilling added tables", tableFields(added)...)
+		r.log.Info("backfilling added tables", advice.TableFields(added)...)
 		r.queue.AddBackfills(added...)
 	}
 }

@@ -377,3 +377,27 @@ func (s *serverProbe) checkReached(ctx context.Context, p event.Position) error 
 	}
 	return err
 }
+
+// restoreCheckTimeout limits how long an unavailable server delays a reset to "now" or "last". It exceeds
+// the wait for lost GTIDs in [source.CheckNeed], but not that for a stalled commit.
+const restoreCheckTimeout = 5 * time.Second
+
+// planWithRestoreCheck plans a reset to "now" or "last". Only the position that it discards may reveal a restore, so
+// the plan records whether the server lacks that position, if the server responds.
+func (s Offsets) planWithRestoreCheck(ctx context.Context, cfg config.Config, to Target) (plan ResetPlan, err error) {
+	last := s.lastState()
+	if plan.State, err = s.Reset(to, event.Position{}); err != nil || last.Schema == 0 {
+		return plan, err
+	}
+	if kept, _ := position.Covers(plan.State.Position, last.Position); to == ToLast && kept {
+		return plan, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, restoreCheckTimeout)
+	defer cancel()
+	if probe, _, dialErr := dialProbe(ctx, cfg, last.Position); dialErr == nil {
+		defer probe.srv.Close()
+		read, queryErr := probe.validPositions(ctx, false, last.Position)
+		plan.lacksPosition = queryErr == nil && probe.lacksHistory(last.Position, read)
+	}
+	return plan, nil
+}

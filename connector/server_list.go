@@ -10,6 +10,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
+	"cdcd/connector/internal/detect"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
@@ -65,7 +66,7 @@ func (r *runner) chooseServer(ctx context.Context, cfg *config.Config, state eve
 		})
 		if r.selector.FoundRestored() && !r.memory.markedRestore {
 			r.memory.markedRestore = true
-			r.markUndone(ctx, lostTransactions, state)
+			r.markUndone(ctx, detect.LostTransactions, state)
 		}
 		return err
 	}

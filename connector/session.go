@@ -23,7 +23,6 @@ import (
 	"cdcd/internal/hide/ledger"
 	"cdcd/internal/mark"
 	"cdcd/internal/server/failover"
-	"cdcd/internal/verify/auto"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink/format"
@@ -50,30 +49,26 @@ type session struct {
 	selector  *failover.Selector
 	oversized *pipeline.Oversized
 
-	verifications *auto.Scheduler
-
 	database
 	out        *output
 	encoder    *format.Encoder
 	translator translator
 	reader     binlogReader
 	labels     confirm.LabelQueue
-	keys       *keyChecker
 	cascades   *cascade.Watch
 	added      fallback.AddedTables
 
-	at           *startPoint         // where reading continues; nil until the start is committed
-	hidden       []string            // the notices that reportHidden has logged
-	lacksHistory bool                // the result of lacksFormerPosition
-	rowCounts    map[schema.ID]int64 // estimated rows in each snapshot table
-	tableBytes   map[schema.ID]int64 // estimated size of each snapshot table
+	at         *startPoint         // where reading continues; nil until the start is committed
+	hidden     []string            // the notices that reportHidden has logged
+	rowCounts  map[schema.ID]int64 // estimated rows in each snapshot table
+	tableBytes map[schema.ID]int64 // estimated size of each snapshot table
 }
 
 func (r *runner) newSession(cfg config.Config, p plan.Plan, db database, out *output, encoder *format.Encoder) *session {
 	s := &session{
 		cfg: cfg, plan: p, deps: r.deps, log: r.log, hasList: r.servers != nil, database: db, out: out, encoder: encoder,
 		memory: &r.memory, status: r.status, inbox: r.connector.inbox, throttle: r.connector.throttle,
-		marks: r.connector.marks, advisor: r.advisor, selector: &r.selector, oversized: &r.oversized, verifications: r.connector.verifications,
+		marks: r.connector.marks, advisor: r.advisor, selector: &r.selector, oversized: &r.oversized,
 	}
 	s.status.start.Store(new(p.Stored))
 	s.advisor.Config = &cfg // not &s.cfg, which would keep the session in memory

@@ -133,7 +133,9 @@ func TestFenced_FollowsTheSink(t *testing.T) {
 // testSession returns a session without a server and a sink.
 func testSession(cfg config.Config, deps Deps) *session {
 	r := testRunner(cfg, deps)
-	return r.newSession(r.cfg, plan.Plan{}, database{}, &output{store: deps.Store, marks: r.connector.marks, log: r.log}, nil)
+	out := &output{store: deps.Store, marks: r.connector.marks, log: r.log}
+	out.causes = r.newObserver(context.Background(), out, nil)
+	return r.newSession(r.cfg, plan.Plan{}, database{}, out, nil)
 }
 
 func testRunner(cfg config.Config, deps Deps) *runner { return newRunner(New(cfg, deps)) }

@@ -69,7 +69,7 @@ func (s *session) moveState(ctx context.Context, last event.State, to rewind.Res
 	if ctx.Err() != nil || errors.Is(err, ledger.ErrExposed) {
 		return last, cmp.Or(ctx.Err(), err)
 	}
-	s.marks.Put(stored.listMarks(ResetPlan{State: next, lacksPosition: plan.lacksPosition})...)
+	s.marks.Put(stored.describeReset(ResetPlan{State: next, lacksPosition: plan.lacksPosition}).Marks()...)
 	if plan.State.Schema == 0 {
 		s.log.Warn("cannot prove the table definitions at the signal's position; the connector uses the current ones", zap.String("summary", plan.Summary), zap.Error(err))
 		return next, nil

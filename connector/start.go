@@ -8,12 +8,14 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/connector/internal/detect"
 	"cdcd/connector/internal/messageid"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/hide/ledger"
+	"cdcd/internal/mark"
 	"cdcd/retry"
 	"cdcd/sink/format"
 )
@@ -68,7 +70,8 @@ func (r *runner) runPhases(ctx context.Context, watch *serverWatch) (s *session,
 	r.deps.Metrics.commits.BeginSession()
 
 	// Snapshot, then stream.
-	if err := s.clearEmptied(ctx); err != nil {
+	initial := func() mark.Snapshot { return s.queueIn(&at.state).Snapshot(s.listInitialJobs()...) }
+	if err := s.reconfigure(at).causes().WatchTopics(ctx, initial); err != nil {
 		return s, result, err
 	}
 	defer s.watchCascades(ctx)()
@@ -125,7 +128,7 @@ func (r *runner) openSession(ctx context.Context, p plan.Plan, db *database, out
 		}
 	}
 	s := r.newSession(cfg, p, *db, out, encoder)
-	if s.keys, err = newKeyChecker(ctx, cfg.Format, out); err != nil {
+	if err := out.causes.Begin(ctx, detect.Session{Connector: &s.cfg, Plan: p, Encoder: encoder}); err != nil {
 		return nil, err
 	}
 	return s, out.resume(ctx, p)
@@ -159,11 +162,20 @@ func (s *session) load(ctx context.Context) (*startPoint, error) {
 		s.log.Warn("snapshot.mode replaces the stored position with a new snapshot, so topics keep the rows that were deleted since that position",
 			zap.Stringer("position", s.plan.Stored.Position), zap.String("fix", "run cdcd verify --repair after the snapshot, or set snapshot.mode=initial"))
 	}
-	var err error
-	if s.lacksHistory, err = s.lacksFormerPosition(ctx); err != nil {
+	if err := s.out.causes.CheckFormerPosition(ctx, s.hasReached); err != nil {
 		return nil, err
 	}
 	return s.initialize(ctx)
+}
+
+// hasReached reports whether the server has the transactions before a position.
+func (s *session) hasReached(ctx context.Context, p event.Position) (bool, error) {
+	probe := serverProbe{translator{cfg: &s.cfg}, s.srv, s.info}
+	valid, err := probe.validPositions(ctx, false, p)
+	if err != nil && isRetryable(err) {
+		return false, err
+	}
+	return len(valid) > 0, ctx.Err()
 }
 
 // commit applies the configuration to a start point, and stores the result.
@@ -185,9 +197,7 @@ func (s *session) commit(ctx context.Context, b *startPoint) error {
 			return err
 		}
 	}
-	s.trackTables(b)
-	s.noteStart()
-	if err := s.markUnclaimed(ctx, b); err != nil {
+	if err := s.reconfigure(b).causes().Committed(ctx); err != nil {
 		return err
 	}
 	s.memory.start.Started, s.memory.start.PositionLost = true, false
@@ -198,6 +208,10 @@ func (s *session) commit(ctx context.Context, b *startPoint) error {
 	s.advisor.CheckServer(ctx, s.info, b.tracker)
 	s.advisor.CheckPosition(s.info, b.state.Position)
 	return checkMasks(&s.cfg, b.tracker.Tables())
+}
+
+func (s *session) markNewPosition(ctx context.Context, b *startPoint) error {
+	return s.reconfigure(b).causes().NewPosition(ctx)
 }
 
 func (s *session) checkContracts(ctx context.Context, b *startPoint) error {
@@ -232,7 +246,7 @@ func (s *session) storeStartChanges(ctx context.Context, b *startPoint) error {
 // before the first record uses the same position. It then reloads the definitions to save
 // memory: the store shares identical definitions between the connectors of a process.
 func (s *session) storeInitialState(ctx context.Context, b *startPoint) error {
-	if err := s.reconfigure(b).markHidden(ctx); err != nil { // this commit discards the former names of revealed columns
+	if err := s.reconfigure(b).causes().EditHiding(ctx); err != nil { // this commit discards the former names of revealed columns
 		return err
 	}
 	lists, err := s.reconfigure(b).initializeLists()
@@ -283,7 +297,6 @@ func (s *session) storeInitialState(ctx context.Context, b *startPoint) error {
 
 // startChecks starts the background checks of the target and of labels.
 func (s *session) startChecks(ctx context.Context) (stop func()) {
-	s.startWatch()
 	tables := s.at.tracker.Tables()
 	return panics.Go(ctx,
 		func(ctx context.Context) { s.advisor.CheckTarget(ctx, s.out.sink, tables, targetCheckDelay) },

@@ -58,7 +58,7 @@ func (s *session) waitUntilStopped(ctx context.Context) error {
 	s.status.stability.RecordRead(s.info.Position.File, s.info.Position.Offset, 0)
 	s.log.Info("snapshot complete; this snapshot.mode does not stream")
 	if pending := s.at.state.Signals.Backfilling(); len(pending) > 0 {
-		s.log.Warn("backfills wait until snapshot.mode is set to a mode that streams, such as initial", tableFields(pending)...)
+		s.log.Warn("backfills wait until snapshot.mode is set to a mode that streams, such as initial", advice.TableFields(pending)...)
 	}
 	return s.out.sink.Wait(ctx)
 }
@@ -153,7 +153,7 @@ func (s *session) snapshotPipeline(src Source) pipeline.Config {
 		Source: src, Encoder: s.encoder, Sink: s.out.sink, Metrics: snapshotPipelineMetrics{pipelineMetrics{s.deps.Metrics}}, State: s.at.state,
 		Workers: s.deps.Workers, QueueBytes: s.cfg.QueueBytes, Atomic: s.out.guarantee.StoresState(), EventIDs: s.cfg.EventIDs, Revisions: s.revisionSettings(),
 		Version: s.at.tracker.Version, StoreTables: s.out.storeTables, Capture: s.cfg.Filter.Table, Restart: snapshot.ErrOld,
-		Marks: s.marks, OnPlan: s.keys.check, BeforeDelivery: s.newUsedCheck(),
+		Marks: s.marks, OnPlan: s.out.causes.FirstRecord, BeforeDelivery: s.out.causes.PostponedCheck(),
 	}
 	if len(s.cfg.Format.Contracts) > 0 {
 		p.Contracts = &pipeline.Contracts{HasChangeTopic: s.cfg.Filter.HasChangeTopic, CheckDDL: s.contractTables(s.at.tracker).CheckDDL, StoreState: s.out.storeState}
@@ -188,7 +188,7 @@ func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Conf
 		if s.status.get().FromArchive {
 			s.added.CheckChanges(s.log, s.cfg.Filter, changes)
 		}
-		return s.trackChanges(ctx, changes)
+		return s.out.causes.DDL(ctx, changes)
 	}
 	published := func(t *schema.Table) []int { return layout.FindPublished(ctx, &s.cfg, t).Present }
 	p.OnDDL = s.deps.Metrics.activity.WatchSchema(s.at.tracker.Tables(), s.cfg.Filter.Table).OnlyColumns(published).RecordDDL

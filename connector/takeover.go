@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"cdcd/connector/internal/detect"
 	"cdcd/connector/internal/messageid"
 	"cdcd/connector/internal/plan"
 	"cdcd/event"
@@ -99,7 +100,15 @@ func (t *takeover) reloadState(ctx context.Context) error {
 // the new session.
 func (o *output) takeOver(ctx context.Context, name string) (_ plan.Stored, session uint64, _ error) {
 	t := &takeover{name: name, store: o.store}
-	if err := o.takeOverSink(ctx, t); err != nil {
+	fence := func() (fenced detect.Fenced, err error) {
+		err = o.sink.Takeover(ctx, t)
+		if t.last != nil {
+			fenced.MarkStamp = t.last.MarkStamp
+		}
+		fenced.LostState = errors.Is(err, ErrStateLost) || errors.Is(err, ErrStateBehind)
+		return fenced, err
+	}
+	if err := o.causes.Takeover(ctx, fence); err != nil {
 		return plan.Stored{}, 0, err
 	}
 	t.done, t.state.Signals = true, o.sealer.Open(t.state.Signals)

@@ -7,6 +7,7 @@ import (
 	"math"
 
 	"cdcd/connector/config"
+	"cdcd/connector/internal/detect"
 	"cdcd/connector/internal/jobs"
 	"cdcd/event"
 	"cdcd/internal/health/humanize"
@@ -41,12 +42,13 @@ func (m *Manager) Verifications(name string) *auto.Scheduler {
 
 // allowVerifications lets the scheduler verify topics until the session calls end, which does not block.
 func (c *Connector) allowVerifications(s *session) (end func(stalled bool)) {
-	if s.out.watch == nil || c.deps.Verifier.Node == nil { // the sink is not Kafka, or there is no daemon
+	watch := s.out.causes.Watch()
+	if watch == nil || c.deps.Verifier.Node == nil { // the sink is not Kafka, or there is no daemon
 		return func(bool) {}
 	}
 	legacyKeys := s.plan.LegacyKeys
 	return c.verifications.Attach(auto.Session{
-		ProducerID: s.out.watch.ProducerID, OmittedRows: s.hasOmittedRows(),
+		ProducerID: watch.ProducerID, OmittedRows: s.out.causes.HasOmittedRows(),
 		LoadConfig: func() (cfg config.Config, err error) {
 			if cfg, err = c.rereadConfig(); err == nil && legacyKeys {
 				cfg.Format, _, err = cfg.LegacyFormat()
@@ -131,7 +133,7 @@ func (c *Connector) recordResults(ctx context.Context, r repair.BarrierRequest) 
 	for _, v := range r.Verified {
 		c.verifications.Record(v)
 		if v.Verdict.IsEqual() && v.Rows+v.Retained == 0 && !v.StatusOnly {
-			forgetKeys(c.marks, v.Output)
+			detect.ForgetKeys(c.marks, v.Output)
 		}
 	}
 	return c.marks.Flush(ctx)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"cdcd/event"
 	"cdcd/internal/mark/note"
 	"cdcd/schema"
 )
@@ -76,6 +77,18 @@ type Mark struct {
 	// Schema is set in a mark of all outputs. That mark also covers the tables that were dropped after
 	// this version of the schema history.
 	Schema schema.Version `json:"schema,omitempty"`
+}
+
+// After returns a mark whose cause follows a state. Unlike a [Cause], it does not depend on a session's tables.
+func After(state event.State, o Output, reason Reason, cause string) Mark {
+	m := Mark{Key: Key{o, reason}, Cause: cause, Time: time.Now().UTC()}
+	if !state.Position.IsZero() {
+		m.Position = Clip(state.Position.String())
+	}
+	if o.IsAll() {
+		m.Schema = state.Schema
+	}
+	return m
 }
 
 // HidingEdit is the stored [Mark.Cause] of an edit that hides or reveals a column. Later causes do not

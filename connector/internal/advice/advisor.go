@@ -2,6 +2,7 @@ package advice
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"go.uber.org/zap"
@@ -110,6 +111,11 @@ func (a *Advisor) warnIneffectiveFilters(tracker *schema.Tracker) {
 
 // MaxLoggedNames limits the number of tables or foreign keys that a warning lists.
 const MaxLoggedNames = 100
+
+// TableFields returns the log fields for a list of tables or outputs.
+func TableFields[T fmt.Stringer](ids []T) []zap.Field {
+	return []zap.Field{zap.Int("count", len(ids)), zap.Stringers("tables", ids[:min(len(ids), MaxLoggedNames)])}
+}
 
 // warnUnloggedColumns logs the captured columns whose values the server omits from updates.
 func (a *Advisor) warnUnloggedColumns(tracker *schema.Tracker, info source.ServerInfo) {

@@ -1,4 +1,4 @@
-package connector
+package detect
 
 import (
 	"testing"
@@ -11,10 +11,10 @@ import (
 // A start may apply the configuration twice, and crash before it commits the first result.
 func TestCompleteRecord_KeepsNoteUntilCommit(t *testing.T) {
 	for uncommitted, want := range map[bool]string{true: "old", false: ""} {
-		r := reconfiguration{out: &output{marks: mark.NewRecorder(mark.Config{})}, at: &startPoint{reconfigured: uncommitted}}
-		note.PreviousConfig.Set(r.out.marks, "old")
-		r.completeRecord(routing.Record{Routing: "topic.prefix=new"})
-		if got := note.PreviousConfig.Get(r.out.marks); got != want {
+		marks := mark.NewRecorder(mark.Config{})
+		note.PreviousConfig.Set(marks, "old")
+		New(t.Context(), Config{Marks: marks}).Start(Point{Reconfigured: uncommitted}).CompleteRecord(routing.Record{Routing: "topic.prefix=new"})
+		if got := note.PreviousConfig.Get(marks); got != want {
 			t.Errorf("uncommitted=%t: got the note %q, want %q", uncommitted, got, want)
 		}
 	}

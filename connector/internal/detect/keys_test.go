@@ -1,4 +1,4 @@
-package connector
+package detect
 
 import (
 	"cmp"
@@ -20,10 +20,10 @@ import (
 
 // keySessions runs the key checkers of a connector with the table d.t.
 type keySessions struct {
-	t       *testing.T
-	tracker *schema.Tracker
-	marks   *mark.Recorder
-	out     *output
+	t        *testing.T
+	tracker  *schema.Tracker
+	marks    *mark.Recorder
+	observer *Observer
 	*keyChecker
 }
 
@@ -48,10 +48,11 @@ func (s *keySessions) restart(properties ...string) {
 		s.t.Fatal(err)
 	}
 	s.marks = cmp.Or(s.marks, mark.NewRecorder(mark.Config{Scope: scope.New(&cfg), Logger: zap.NewNop(), Position: func() string { return "" }}))
-	s.out = &output{marks: s.marks}
-	if s.keyChecker, err = newKeyChecker(s.t.Context(), cfg.Format, s.out); err != nil {
+	s.observer = New(s.t.Context(), Config{Marks: s.marks})
+	if err := s.observer.Begin(s.t.Context(), Session{Connector: &cfg}); err != nil {
 		s.t.Fatal(err)
 	}
+	s.keyChecker = s.observer.keys
 }
 
 func (s *keySessions) apply(statement string) {
@@ -108,7 +109,7 @@ func TestKeyChecker_EditAroundDamage(t *testing.T) {
 				case "row":
 					s.check(s.table())
 				case "damage":
-					s.out.markDamaged(mark.Cause{Reason: mark.Target, Outputs: []mark.Output{{Table: s.table().ID}}}, "deleted")
+					s.observer.markDamaged(mark.Cause{Reason: mark.Target, Outputs: []mark.Output{{Table: s.table().ID}}}, "deleted")
 				case "clear":
 					if _, err := s.marks.Clear(t.Context(), mark.Selector{Through: math.MaxInt64}, "repair"); err != nil {
 						t.Fatal(err)

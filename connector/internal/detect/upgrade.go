@@ -1,4 +1,4 @@
-package connector
+package detect
 
 import (
 	"cdcd/connector/config"
@@ -22,12 +22,14 @@ func encodeNote(recorder routing.Recorder) string {
 	return encoded
 }
 
-// NoteReplaced returns an update of the connector's marks that must be stored before an edit of its lists
-// or routing, at level 4. The update is empty, and parseReplaced is not called, if the next start can
-// already detect the edit. It uses only History, Key, Stored and the name of Config.
-func (c TopicChange) NoteReplaced(marks *mark.Set, parseReplaced func() (config.Config, error)) mark.Update {
-	recorder := routing.Recorder{Config: &c.Config, Key: c.Key, Durable: true}
-	if note.PreviousConfig.Get(marks) != "" || recorder.Decode(recordedAt(c.History, c.Stored.Schema).lists).IsComplete() {
+// NoteConfig stores the current lists and routing, if the cluster's level keeps them out of the schema history.
+func (s *Start) NoteConfig() { note.PreviousConfig.Set(s.marks, encodeNote(s.Recorder)) }
+
+// NoteReplaced returns the update that must precede an edit of the lists or routing. recorded is their entry
+// in the schema history. The update is empty, and parseReplaced is not called, if the next start can already
+// detect the edit.
+func NoteReplaced(marks *mark.Set, recorder routing.Recorder, recorded string, parseReplaced func() (config.Config, error)) mark.Update {
+	if note.PreviousConfig.Get(marks) != "" || recorder.Decode(recorded).IsComplete() {
 		return mark.Update{}
 	}
 	encoded := routing.UnknownChange
@@ -40,15 +42,15 @@ func (c TopicChange) NoteReplaced(marks *mark.Set, parseReplaced func() (config.
 	return u
 }
 
-// completeRecord adds the parts that a record of the schema history lacks.
-func (r *reconfiguration) completeRecord(recorded routing.Record) routing.Record {
+// CompleteRecord adds the parts that a record of the schema history lacks.
+func (s *Start) CompleteRecord(recorded routing.Record) routing.Record {
 	if recorded.IsComplete() {
-		if !r.at.reconfigured { // otherwise the record may not be committed yet
-			note.PreviousConfig.Delete(r.out.marks)
+		if !s.Reconfigured { // otherwise the record may not be committed yet
+			note.PreviousConfig.Delete(s.marks)
 		}
 		return recorded
 	}
-	noted := r.recorder.Decode(note.PreviousConfig.Get(r.out.marks))
+	noted := s.Recorder.Decode(note.PreviousConfig.Get(s.marks))
 	if recorded.Lists != "" && recorded.Lists != routing.UnknownLists {
 		noted.Lists, noted.ListsDigest = recorded.Lists, ""
 	}

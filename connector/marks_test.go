@@ -54,9 +54,6 @@ func TestWatch_FailedTakeoverMarksLostTopics(t *testing.T) {
 		r := newRunner(c)
 		out, err := r.openOutput(ctx)
 		check(err)
-		if out.backup == nil {
-			t.Error("the wrapper hides the backup of the marks")
-		}
 		_, _, err = out.takeOver(ctx, "shop")
 		check(err)
 		tracker := schema.New()

@@ -1,4 +1,4 @@
-package connector
+package detect
 
 import (
 	"context"
@@ -20,8 +20,8 @@ import (
 	"cdcd/sink/transform"
 )
 
-// forgetKeys deletes the key format of a topic that has been empty since its damage, as after a rebuild.
-func forgetKeys(marks *mark.Recorder, o mark.Output) {
+// ForgetKeys deletes the key format of a topic that has been empty since its damage, as after a rebuild.
+func ForgetKeys(marks *mark.Recorder, o mark.Output) {
 	if note.KeyDamaged.Of(o).Get(marks) {
 		deleteKeyNotes(marks, o)
 	}
@@ -36,14 +36,14 @@ func deleteKeyNotes(marks *mark.Recorder, o mark.Output) {
 // has changed. It is not safe for concurrent use.
 type keyChecker struct {
 	marks      *mark.Recorder
-	checked    *sync.Map // see output.checked
+	checked    *sync.Map // see Observer.checked
 	transforms transform.Chain
 	contracts  []*contract.Contract
 	records    *layout.Describer
 	converter  string // a serialized key, whose schema id is always 1
 }
 
-func newKeyChecker(ctx context.Context, cfg format.Config, out *output) (*keyChecker, error) {
+func newKeyChecker(ctx context.Context, cfg format.Config, marks *mark.Recorder, checked *sync.Map) (*keyChecker, error) {
 	contracts := cfg.Contracts
 	if cfg.Contracts = nil; cfg.KeyPrinter == nil {
 		cfg.KeyPrinter = json.Converter{Schemas: cfg.KeySchemas}
@@ -54,10 +54,10 @@ func newKeyChecker(ctx context.Context, cfg format.Config, out *output) (*keyChe
 	}
 	key := shape.StructOf("Key", shape.Field{Name: "id", Schema: &shape.Schema{Kind: shape.Int32}})
 	sample, _, _ := records.Key.Sample("topic", key) // some converters reject structs
-	return &keyChecker{marks: out.marks, checked: &out.checked, transforms: cfg.Transforms, contracts: contracts, records: records, converter: string(sample)}, nil
+	return &keyChecker{marks: marks, checked: checked, transforms: cfg.Transforms, contracts: contracts, records: records, converter: string(sample)}, nil
 }
 
-// check is called before the first record of a table version, and before each repair.
+// check implements [Observer.FirstRecord].
 func (c *keyChecker) check(t *schema.Table) {
 	for _, o := range c.marks.Outputs(t.ID, mark.Values) {
 		// The repair of a damaged topic checks the keys too, and must not cause another mark.
@@ -93,7 +93,7 @@ func (c *keyChecker) follow(id schema.ID, before, after *schema.Table) {
 	}
 }
 
-// rekeys implements [unlogged.Config.Rekeys].
+// rekeys implements [Observer.Rekeys].
 func (c *keyChecker) rekeys(before, after *schema.Table) bool {
 	from, to := mark.Output{Table: before.ID}, mark.Output{Table: after.ID}
 	if !slices.Contains(c.marks.Outputs(before.ID, mark.Values), from) || !slices.Contains(c.marks.Outputs(after.ID, mark.Values), to) {

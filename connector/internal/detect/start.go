@@ -1,0 +1,138 @@
+package detect
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"slices"
+
+	"cdcd/connector/config"
+	"cdcd/connector/internal/plan"
+	"cdcd/connector/internal/routing"
+	"cdcd/event"
+	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
+	"cdcd/internal/position"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+// Point describes the position from which a session starts, at one step of that start.
+type Point struct {
+	Server  source.ServerInfo
+	Tracker *schema.Tracker
+	State   event.State
+	Dropped map[schema.ID]schema.Version // the version that last removed each former table
+
+	Recorder routing.Recorder
+	// PreviousLists and PreviousContracts are the encoded configuration of the last run, if the start has
+	// loaded the tables from the server.
+	PreviousLists, PreviousContracts string
+
+	Snapshots    bool // an initial snapshot precedes the stream
+	Reconfigured bool // State has changes that the start has yet to store
+}
+
+// Start holds the steps of a start that can set marks. Each precedes the commit of what it describes, unless
+// it states otherwise.
+type Start struct {
+	Point
+
+	observer  *Observer
+	marks     *mark.Recorder
+	connector *config.Config
+}
+
+// Start returns the steps for a point.
+func (o *Observer) Start(p Point) *Start { return &Start{p, o, o.marks, o.session.Connector} }
+
+// CheckFormerPosition checks whether a start at the end of the binlog replaces a position that the server
+// has not reached. The operator may have pointed the connector at another database.
+func (o *Observer) CheckFormerPosition(ctx context.Context, hasReached func(context.Context, event.Position) (bool, error)) error {
+	former := o.session.Plan.Stored.Position
+	if former.IsZero() {
+		former = note.FormerPosition.Get(o.marks)
+	}
+	if o.session.Plan.Action != plan.Initialize || !o.marks.IsDurable() || former.IsZero() {
+		return nil
+	}
+	reached, err := hasReached(ctx, former)
+	o.lacksHistory = !reached
+	return err
+}
+
+// NewPosition marks the topics whose records precede a start with the server's table definitions.
+func (s *Start) NewPosition(ctx context.Context) error {
+	o, p := s.observer, &s.observer.session.Plan
+	if p.Action == plan.Initialize {
+		o.keys.adopt(s.Tracker.Tables())
+		note.SnapshotOmits.Set(s.marks, describeOmission(s.connector.Snapshot))
+	}
+	switch {
+	case p.Action != plan.Initialize:
+	case !p.Stored.Position.IsZero():
+		s.marks.Put(mark.After(p.Stored, mark.Output{}, mark.Skipped, "snapshot.mode replaced the position with a new snapshot, which publishes no deletes"))
+	case p.History == 0: // otherwise the reset has marked them
+		o.cfg.Verifications.NoteFirstStart()
+		s.marks.BeginHistory()
+		o.tryMarkUsed(ctx, s.Tracker.Tables())
+	}
+	if o.lacksHistory {
+		s.marks.BeginHistory()
+		s.marks.Distrust(o.listOutputs(s.Tracker.Tables()))
+	}
+	return cmp.Or(ctx.Err(), s.markReturnedDropped(ctx))
+}
+
+// Committed follows the commit of the start. It passes the captured tables to the recorder.
+func (s *Start) Committed(ctx context.Context) error {
+	if gtids := s.Server.Position.GTIDs; gtids != nil {
+		executed, _ := position.ParseSet(s.Server.Flavor, gtids.String()) // a verification checks this again
+		s.marks.SetOmitsSources(executed.HasOther(s.connector.Sources.Published()))
+	}
+	dropped := maps.Clone(s.Dropped)
+	maps.DeleteFunc(dropped, func(id schema.ID, _ schema.Version) bool { return !s.observer.publishesRows(id) })
+	s.marks.SetTables(slices.DeleteFunc(s.listTables(), func(t *schema.Table) bool { return !s.observer.publishesRows(t.ID) }), dropped)
+	if s.State.Split == nil { // otherwise the configuration is not committed yet
+		s.marks.Prune()
+	}
+	note.FormerPosition.Delete(s.marks)
+	if note.SnapshotOmits.Get(s.marks) == "" { // as after an upgrade
+		note.SnapshotOmits.Set(s.marks, describeOmission(s.connector.Snapshot))
+	}
+	return s.markUnclaimed(ctx)
+}
+
+// listTables includes the tables whose definitions are unknown, which have only an ID.
+func (s *Start) listTables() []*schema.Table {
+	tables := s.Tracker.Tables()
+	for id := range s.Tracker.Unread() {
+		tables = append(tables, &schema.Table{ID: id})
+	}
+	return tables
+}
+
+const omitsNothing = "none"
+
+// describeOmission identifies the tables of which an initial snapshot omits rows.
+func describeOmission(cfg config.SnapshotConfig) string {
+	tables := cfg.Tables.Idle(nil) // all patterns
+	for id := range cfg.Selects {
+		tables = append(tables, "override "+id.String())
+	}
+	switch slices.Sort(tables); {
+	case !cfg.EverCopies():
+		return "all"
+	case len(tables) == 0:
+		return omitsNothing
+	}
+	return fmt.Sprintf("%08x", crc32.ChecksumIEEE(fmt.Appendf(nil, "%q", tables)))
+}
+
+// HasOmittedRows reports whether the topics may lack rows that the current configuration would publish.
+func (o *Observer) HasOmittedRows() bool {
+	omitted := note.SnapshotOmits.Get(o.marks)
+	return omitted != omitsNothing && omitted != describeOmission(o.session.Connector.Snapshot)
+}
