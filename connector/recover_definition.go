@@ -73,7 +73,7 @@ func (r *binlogReader) recoverDefinition(ctx context.Context, instance string, e
 // maySkip reports whether the configuration allows skipping the rows of a table after err. That does
 // not apply if only a reset has made the table unknown, because its later rows would be skipped too.
 func (r *binlogReader) maySkip(id schema.ID, err error) bool {
-	unknown := errors.Is(err, schema.ErrUnknownTable) && !rewind.IsUnproven(err)
+	unknown := errors.Is(err, schema.ErrUnknownTable) && !rewind.IsForgotten(err)
 	return unknown && r.cfg.UnknownTables.Skips() && !r.memory.unrecoverable[id] && !r.cfg.Filter.HasContract(id)
 }
 

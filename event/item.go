@@ -163,8 +163,9 @@ type State struct {
 	// MessageEpoch is the prefix of the connector's message ids, or "" if its sink needs none. An
 	// offset reset clears it, and the next session stores a new one.
 	MessageEpoch string `json:"message_epoch,omitempty"`
-	// Marks records where the sink finds the messages that were published after this state. Only
-	// the sink interprets it. It is valid UTF-8, and is cleared together with MessageEpoch.
+	// Marks holds the sink's bookmarks, which locate the messages that were published after this state.
+	// They are unrelated to the marks of topics that may differ. Only the sink interprets the value. It is
+	// valid UTF-8, and is cleared together with MessageEpoch.
 	Marks string `json:"marks,omitempty"`
 	// Boundary is the sequence number of Position among the positions that this process has
 	// read. It is not persisted.

@@ -159,5 +159,5 @@ func BenchmarkJoin(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
-	check(b, c.join(b.Context(), joinInput{sorters: []*spill.Sorter{rows.Sorter, records.Sorter}, marks: []topic.Offsets{nil}}, candidates))
+	check(b, c.join(b.Context(), joinInput{sorters: []*spill.Sorter{rows.Sorter, records.Sorter}, ends: []topic.Offsets{nil}}, candidates))
 }

@@ -33,20 +33,20 @@ func splitEntry(entry []byte) (key keyHash, tag byte, body []byte) {
 
 // rowDigest is the spilled form of a row.
 type rowDigest struct {
-	mark   uint32    // index of the end offsets that were noted before the read
+	ends   uint32    // index of the end offsets that were noted before the read
 	values [2]uint64 // in the snapshot's and the stream's reading
 	lookup []byte    // a rows.Key
 }
 
 func (r *rowDigest) append(b []byte) []byte {
-	b = binary.BigEndian.AppendUint32(b, r.mark)
+	b = binary.BigEndian.AppendUint32(b, r.ends)
 	b = binary.BigEndian.AppendUint64(b, r.values[0])
 	b = binary.BigEndian.AppendUint64(b, r.values[1])
 	return append(b, r.lookup...)
 }
 
 func (r *rowDigest) parse(b []byte) {
-	r.mark = binary.BigEndian.Uint32(b)
+	r.ends = binary.BigEndian.Uint32(b)
 	r.values = [2]uint64{binary.BigEndian.Uint64(b[4:]), binary.BigEndian.Uint64(b[12:])}
 	r.lookup = append(r.lookup[:0], b[20:]...)
 }

@@ -12,13 +12,13 @@ import (
 // its size does not depend on their number.
 type history struct {
 	candidate
-	marks     []topic.Offsets
+	ends      []topic.Offsets
 	truncated topic.Offsets
 	rechecked bool
 	changed   bool
 	stranded  bool // see scanState.Stranded
 	// agreed has an element for each of candidate.last. It is true if that partition and encoding
-	// agreed with the table at the row's mark or later. An absent row has the first mark.
+	// agreed with the table at the row's end offsets or later. An absent row has the first ones.
 	agreed []bool
 }
 
@@ -30,7 +30,7 @@ func (h *history) reset(key keyHash) {
 func (h *history) add(tag byte, body []byte) {
 	switch tag {
 	case tagRow:
-		// A row is read twice if it moves, or if its range is retried. The later mark sorts last.
+		// A row is read twice if it moves, or if its range is retried. The later read sorts last.
 		h.hasRow = true
 		h.row.parse(body)
 	case tagRecheck:
@@ -65,7 +65,7 @@ func (h *history) addRecord(r recordDigest) {
 	if h.hasRow {
 		agrees = r.kind == compare.Live && slices.Contains(h.row.values[:], r.value) && !r.precedes(h.truncated)
 	}
-	recent := !r.precedes(h.marks[h.row.mark])
+	recent := !r.precedes(h.ends[h.row.ends])
 	h.last[i] = r
 	h.agreed[i] = agrees || recent && h.agreed[i]
 	h.changed = h.changed || recent

@@ -42,7 +42,7 @@ func (w *entryWriter) writeRecord(key keyHash, r *recordDigest) error {
 // joinInput is the result of the scan or of a round of the recheck.
 type joinInput struct {
 	sorters []*spill.Sorter
-	marks   []topic.Offsets
+	ends    []topic.Offsets
 	aliases bool // some entry has tagAlias
 	recheck bool // ignore keys without tagRecheck
 }
@@ -57,7 +57,7 @@ func (c *comparison) join(ctx context.Context, in joinInput, candidates *spill.S
 		}
 		in.sorters = []*spill.Sorter{resolved}
 	}
-	h := history{marks: in.marks, truncated: c.scanned.Truncated}
+	h := history{ends: in.ends, truncated: c.scanned.Truncated}
 	out := entryWriter{Sorter: candidates}
 	finishKey := func() error {
 		if h.stranded && !in.recheck {

@@ -59,7 +59,7 @@ type round struct {
 func (r *round) run(ctx context.Context, candidates *spill.Sorter, position *topic.Offsets, remaining *spill.Sorter) error {
 	r.entries.Sorter = r.newSorter()
 	defer r.entries.Close()
-	mark, err := r.topic.endOffsets(ctx)
+	end, err := r.topic.endOffsets(ctx)
 	if err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func (r *round) run(ctx context.Context, candidates *spill.Sorter, position *top
 	if err := r.readToEnd(ctx, position, r.addRecord); err != nil {
 		return err
 	}
-	in := joinInput{sorters: []*spill.Sorter{r.entries.Sorter}, marks: []topic.Offsets{mark}, aliases: r.aliases, recheck: true}
+	in := joinInput{sorters: []*spill.Sorter{r.entries.Sorter}, ends: []topic.Offsets{end}, aliases: r.aliases, recheck: true}
 	return r.join(ctx, in, remaining)
 }
 

@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// markInterval is multiplied by the number of marks, so that a day's scan needs about 1,300. An
-	// old mark is safe: it only makes more records acceptable.
-	markInterval = 100 * time.Millisecond
+	// endsInterval is multiplied by the number of noted end offsets, so that a day's scan needs about
+	// 1,300. Old ones are safe: they only make more records acceptable.
+	endsInterval = 100 * time.Millisecond
 
 	minCheckpointInterval = 500 * time.Millisecond
 	maxCheckpointInterval = 10 * time.Second
@@ -34,7 +34,7 @@ type tableState struct {
 	Started       time.Time
 	After         [][]byte // a snapshot.Key, whose literals need not be UTF-8
 	Done          bool
-	Marks         []topic.Offsets
+	Ends          []topic.Offsets `json:"Marks"`
 	Aliases       bool
 	Rows, Keyless int64
 	Rejections    []Finding // for the first of the Keyless rows
@@ -105,7 +105,7 @@ func (c *comparison) scanAndJoin(ctx context.Context, state *scanState, candidat
 	if state.Truncated, err = c.locateTruncates(ctx, state.Topic.Truncates); err != nil {
 		return err
 	}
-	in := joinInput{sorters: []*spill.Sorter{rows.Sorter, records.Sorter}, marks: state.Table.Marks, aliases: state.Table.Aliases}
+	in := joinInput{sorters: []*spill.Sorter{rows.Sorter, records.Sorter}, ends: state.Table.Ends, aliases: state.Table.Aliases}
 	if err := c.join(ctx, in, candidates); err != nil {
 		return err
 	}
@@ -161,14 +161,14 @@ func (c *comparison) scanTable(ctx context.Context, state *tableState, out *scan
 	if state.Started.IsZero() {
 		state.Started = time.Now().UTC().Truncate(time.Second)
 	}
-	var marked time.Time
+	var noted time.Time
 	for !state.Done {
-		if time.Since(marked) >= markInterval*time.Duration(len(state.Marks)) {
+		if time.Since(noted) >= endsInterval*time.Duration(len(state.Ends)) {
 			end, err := c.topic.endOffsets(ctx)
 			if err != nil {
 				return err
 			}
-			state.Marks, marked = append(state.Marks, end), time.Now()
+			state.Ends, noted = append(state.Ends, end), time.Now()
 		}
 		if err := c.scanRange(ctx, state, out); err != nil {
 			return err
@@ -187,7 +187,7 @@ func (c *comparison) scanRange(ctx context.Context, state *tableState, out *scan
 	}
 	var count, keyless int64
 	rejections := state.Rejections
-	latest := uint32(len(state.Marks) - 1)
+	latest := uint32(len(state.Ends) - 1)
 	next, err := c.table.readRange(ctx, after, func(r *row) error {
 		count++
 		if r.rejection != nil {
@@ -196,7 +196,7 @@ func (c *comparison) scanRange(ctx context.Context, state *tableState, out *scan
 			}
 			return nil
 		}
-		r.mark = latest
+		r.ends = latest
 		if r.hasAlias() {
 			state.Aliases = true
 		}

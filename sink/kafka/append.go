@@ -71,7 +71,7 @@ func (k *Kafka) addRecord(ctx context.Context, b *format.Batch, i int) error {
 	if err != nil {
 		return err
 	}
-	dst.markBoundary(k.ledger.boundaries)
+	dst.setBoundary(k.ledger.boundaries)
 	k.ledger.addRecord(dst.add(b.Data, r))
 	return nil
 }

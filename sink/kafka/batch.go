@@ -65,10 +65,10 @@ type batch struct {
 	// boundary identifies the source transaction of the batch's last record. It is the number
 	// of Commit calls that preceded the record.
 	boundary uint64
-	// markLen and markRecords mark where the batch's last source transaction starts, as an
+	// boundaryLen and boundaryRecords record where the batch's last source transaction starts, as an
 	// uncompressed offset and as a record count. The batch can be split there.
-	markLen     int
-	markRecords int32
+	boundaryLen     int
+	boundaryRecords int32
 
 	framed   bool // buf is final except for the fields that stampHeader writes
 	owner    producer

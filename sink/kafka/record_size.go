@@ -33,7 +33,7 @@ func (k *Kafka) addLarge(ctx context.Context, p *partition, b *format.Batch, i i
 	if one == nil {
 		return p.topic.tooLargeError(b, i, size)
 	}
-	one.boundary, one.markLen = k.ledger.boundaries, headerSize
+	one.boundary, one.boundaryLen = k.ledger.boundaries, headerSize
 	for !k.reserve(cap(one.buf)) {
 		if err := k.awaitSpace(ctx); err != nil {
 			return err

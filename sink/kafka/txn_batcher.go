@@ -276,7 +276,7 @@ func (g *txnBatcher) moveTail(p *partition, in, next *interval) {
 	if at > 0 && p.queue[at-1].interval == in && p.queue[at-1].spansBoundary(last) {
 		b := p.queue[at-1]
 		before := b.footprint()
-		if b.framed || b.markLen < headerSize+b.compressed {
+		if b.framed || b.boundaryLen < headerSize+b.compressed {
 			if err := b.decompress(&g.k.bufs); err != nil {
 				g.k.fail(err)
 				return
@@ -296,30 +296,32 @@ func (g *txnBatcher) moveTail(p *partition, in, next *interval) {
 	}
 }
 
-// markBoundary remembers where the current source transaction starts in b, so that b can later
+// setBoundary remembers where the current source transaction starts in b, so that b can later
 // be split there. Call it before adding each record.
-func (b *batch) markBoundary(boundary uint64) {
+func (b *batch) setBoundary(boundary uint64) {
 	if b.boundary != boundary || b.records == 0 {
-		b.boundary, b.markLen, b.markRecords = boundary, b.uncompressedSize(), b.records
+		b.boundary, b.boundaryLen, b.boundaryRecords = boundary, b.uncompressedSize(), b.records
 	}
 }
 
 // followsBoundary reports whether all records of b were appended after the last Commit call.
-func (b *batch) followsBoundary(last uint64) bool { return b.boundary == last && b.markRecords == 0 }
+func (b *batch) followsBoundary(last uint64) bool {
+	return b.boundary == last && b.boundaryRecords == 0
+}
 
 // spansBoundary reports whether b has records from both before and after the last Commit call.
-func (b *batch) spansBoundary(last uint64) bool { return b.boundary == last && b.markRecords > 0 }
+func (b *batch) spansBoundary(last uint64) bool { return b.boundary == last && b.boundaryRecords > 0 }
 
 // splitAtBoundary moves the records appended since the last Commit call into a new batch. They
 // must not be compressed.
 func (b *batch) splitAtBoundary(bufs *buffers) *batch {
-	from := b.buf[b.markLen-b.compressed:]
+	from := b.buf[b.boundaryLen-b.compressed:]
 	rest := &batch{buf: bufs.get(headerSize + len(from))[:headerSize], opened: b.opened, base: b.base, latest: b.latest}
-	rest.markBoundary(b.boundary)
+	rest.setBoundary(b.boundary)
 	for len(from) > 0 {
 		from = rest.moveRecord(from)
 	}
-	b.buf, b.records = b.buf[:b.markLen-b.compressed], b.markRecords
+	b.buf, b.records = b.buf[:b.boundaryLen-b.compressed], b.boundaryRecords
 	return rest
 }
 

@@ -328,7 +328,7 @@ func TestBatchSplit(t *testing.T) {
 		second := &batch{buf: make([]byte, headerSize)}
 		for i := range all.Records {
 			r := &all.Records[i]
-			whole.markBoundary(side(i >= at))
+			whole.setBoundary(side(i >= at))
 			whole.add(all.Data, r)
 			half := first
 			if i >= at {

@@ -213,7 +213,7 @@ func (w *watch) prepareAbort(ctx context.Context) error {
 	if w == nil || !w.resumed {
 		return nil
 	}
-	var unproven []*probe // a gap before the new records proves no marker, because it may be another producer's record
+	var unconfirmed []*probe // a gap before the new records proves no marker, because it may be another producer's record
 	reports := w.reports
 	w.withLock(func() {
 		if w.reportUncompleted(); w.k.batcher.active == nil {
@@ -224,14 +224,14 @@ func (w *watch) prepareAbort(ctx context.Context) error {
 				if written.leader != anyBroker {
 					p.leader = written.leader
 				}
-				unproven = append(unproven, p.newProbe())
+				unconfirmed = append(unconfirmed, p.newProbe())
 			}
 		}
 	})
 	checkCtx, cancel := context.WithTimeout(ctx, closeTimeout/3)
 	defer cancel()
-	blocked := w.selectBlocked(checkCtx, slices.Clone(unproven))
-	w.reportStuck(checkCtx, unproven, activeRoundDelay)
+	blocked := w.selectBlocked(checkCtx, slices.Clone(unconfirmed))
+	w.reportStuck(checkCtx, unconfirmed, activeRoundDelay)
 	w.reportEndangered(checkCtx, blocked)
 	if w.withLock(w.recordWaiting); w.reports == reports {
 		return nil

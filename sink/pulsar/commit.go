@@ -84,8 +84,8 @@ func (s *sink) complete(done []*pending) {
 			if p.partition.readUpTo != nil {
 				s.checkFirstEntry(p)
 			}
-			if p.movesMark {
-				s.marks.advance(p.partition.id, p.entry)
+			if p.movesBookmark {
+				s.bookmarks.advance(p.partition.id, p.entry)
 			}
 			s.recycle(p)
 		}
@@ -99,7 +99,7 @@ func (s *sink) report(c *commit) {
 	s.commits++
 	c.state.N, c.state.Marks = s.commits, ""
 	if !s.Config.shared {
-		c.state.Marks = s.marks.checkpoint(time.Now(), c.since, s.queue.acknowledged)
+		c.state.Marks = s.bookmarks.checkpoint(time.Now(), c.since, s.queue.acknowledged)
 	}
 	if s.hooks.Committed != nil {
 		s.hooks.Committed(c.state)
@@ -110,11 +110,11 @@ func (s *sink) report(c *commit) {
 	s.settled.Store(c)
 }
 
-// reportEnd repeats the last commit if no message follows it. Its marks record that, so that the
+// reportEnd repeats the last commit if no message follows it. Its bookmarks record that, so that the
 // next session does not warn about deleted messages.
 func (s *sink) reportEnd() {
 	if c := s.settled.Load(); c != nil && s.queue.empty() {
-		s.marks.endedBy, s.marks.encodedAt = s.session, time.Time{}
+		s.bookmarks.endedBy, s.bookmarks.encodedAt = s.session, time.Time{}
 		s.report(c)
 	}
 }

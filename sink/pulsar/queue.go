@@ -22,19 +22,19 @@ type pending struct {
 	commit  *commit
 	flushed chan struct{}
 
-	partition    *partition // nil unless the element is a message
-	message      pulsar.ProducerMessage
-	buffer       []byte
-	callback     func(pulsar.MessageID, *pulsar.ProducerMessage, error)
-	bytes, slots int     // usage of the sink's buffer and of the producer's queue
-	large        bool    // the message exceeds the batch size
-	movesMark    bool    // no earlier message in the partition awaits its replay
-	entry        entryID // valid if done is set
+	partition     *partition // nil unless the element is a message
+	message       pulsar.ProducerMessage
+	buffer        []byte
+	callback      func(pulsar.MessageID, *pulsar.ProducerMessage, error)
+	bytes, slots  int     // usage of the sink's buffer and of the producer's queue
+	large         bool    // the message exceeds the batch size
+	movesBookmark bool    // no earlier message in the partition awaits its replay
+	entry         entryID // valid if done is set
 }
 
 type commit struct {
 	state     event.State
-	since     timeMark
+	since     timeBookmark
 	replaying bool // earlier sessions may have published messages after this state
 }
 

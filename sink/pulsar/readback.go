@@ -49,9 +49,9 @@ func (s *sink) readBack(ctx context.Context, p *partition) error {
 // whether uncommitted messages may have preceded that entry.
 func (s *sink) findStart(ctx context.Context, r *reader, id partitionID) (first *entry, deleted bool, err error) {
 	stored := s.recovery.stored.partitions
-	mark, marked := stored[id]
-	if marked {
-		if first, err = r.seek(ctx, mark.entryID, 1); err != nil || first != nil && first.id == mark.entryID {
+	bookmark, bookmarked := stored[id]
+	if bookmarked {
+		if first, err = r.seek(ctx, bookmark.entryID, 1); err != nil || first != nil && first.id == bookmark.entryID {
 			return first, false, err
 		}
 	}
@@ -62,18 +62,18 @@ func (s *sink) findStart(ctx context.Context, r *reader, id partitionID) (first 
 	case first == nil:
 		_, err = r.seek(ctx, entryID{math.MaxInt64, math.MaxInt64}, 1)
 		deleted = r.cursor.entry >= 0
-	case s.precedesTimeMark(first):
-		first, err = s.searchTimeMark(ctx, r, first)
+	case s.precedesTimeBookmark(first):
+		first, err = s.searchTimeBookmark(ctx, r, first)
 		return first, false, err
 	default:
 		deleted = first.metadata.long(fieldSequence) > 0 // not its producer's first entry
 	}
-	return first, deleted || marked || len(stored) == maxMarks, err
+	return first, deleted || bookmarked || len(stored) == maxBookmarks, err
 }
 
-// precedesTimeMark reports whether e was published before the time mark. A publish time is from
+// precedesTimeBookmark reports whether e was published before the time bookmark. A publish time is from
 // its producer's clock, so it is ignored if the session number or the message id contradicts it.
-func (s *sink) precedesTimeMark(e *entry) bool {
+func (s *sink) precedesTimeBookmark(e *entry) bool {
 	stored := s.recovery.stored.since
 	if rest, own := strings.CutPrefix(e.producer(), s.producerPrefix()); own {
 		number, _, _ := strings.Cut(rest, "-")
@@ -85,16 +85,16 @@ func (s *sink) precedesTimeMark(e *entry) bool {
 	return e.publishTime().Before(stored.time.Add(-clockMargin)) && (id == "" || s.recovery.passed(id))
 }
 
-// searchTimeMark returns the last entry that precedes the time mark, as low does. It tries the
+// searchTimeBookmark returns the last entry that precedes the time bookmark, as low does. It tries the
 // end of the partition, and then bisects the ledgers and the entries of one ledger.
-func (s *sink) searchTimeMark(ctx context.Context, r *reader, low *entry) (_ *entry, err error) {
+func (s *sink) searchTimeBookmark(ctx context.Context, r *reader, low *entry) (_ *entry, err error) {
 	high := entryID{r.end.ledger, r.end.entry + 1}
 	try := func(at entryID) {
 		if err != nil || !low.id.before(at) || !at.before(high) {
 			return
 		}
 		var e *entry
-		if e, err = r.seek(ctx, at, 1); e != nil && s.precedesTimeMark(e) {
+		if e, err = r.seek(ctx, at, 1); e != nil && s.precedesTimeBookmark(e) {
 			low = e
 		} else {
 			high = at

@@ -17,9 +17,9 @@ import (
 	"cdcd/sink/format"
 )
 
-// useLateTimeMark replaces the marks with a time mark that is an hour ahead.
-func (t *sinkTest) useLateTimeMark() {
-	t.editMarks(func(m *marks) { m.partitions, m.since = nil, timeMark{t.session, time.Now().Add(time.Hour)} })
+// useLateTimeBookmark replaces the bookmarks with a time bookmark that is an hour ahead.
+func (t *sinkTest) useLateTimeBookmark() {
+	t.editBookmarks(func(m *bookmarks) { m.partitions, m.since = nil, timeBookmark{t.session, time.Now().Add(time.Hour)} })
 }
 
 func TestReadBack_IdleTopicEndsWithTombstone(t *testing.T) {
@@ -29,7 +29,7 @@ func TestReadBack_IdleTopicEndsWithTombstone(t *testing.T) {
 	c.must(c.append(s, 1, 7), s.Flush(t.Context()), s.Append(t.Context(), batchOf(change("0", 0), tombstone)))
 	c.commit(s, 8)
 	c.close(s)
-	c.useLateTimeMark()
+	c.useLateTimeBookmark()
 	c.runSession(9, 9)
 	c.expectChanges(9)
 	c.expectWarnings()
@@ -67,7 +67,7 @@ func TestReadBack_SearchDespiteClockSkew(t *testing.T) {
 	}
 	c.runSession(33, 40)
 	c.admin("PUT", "/unload", "")
-	c.useLateTimeMark()
+	c.useLateTimeBookmark()
 	s := c.open()
 	c.must(c.append(s, 33, 45), s.Append(t.Context(), batchOf(testRecord{topic: "t", key: "no id"})), s.Flush(t.Context()))
 	c.close(s)
@@ -98,12 +98,12 @@ func TestReadBack_DeletedMessages(t *testing.T) {
 		committed, skipped int
 		change             func(*sinkTest)
 	}{
-		"trimmed":                {10, 0, trim},
-		"trimmed without a mark": {10, 0, func(c *sinkTest) { trim(c); c.useLateTimeMark() }},
-		"trimmed after a stop":   {20, 0, trim},
-		"inactive after a stop":  {20, 0, remove},
-		"compacted but retained": {10, 10, compact},
-		"compacted and trimmed":  {10, 0, func(c *sinkTest) { compact(c); trim(c) }},
+		"trimmed":                    {10, 0, trim},
+		"trimmed without a bookmark": {10, 0, func(c *sinkTest) { trim(c); c.useLateTimeBookmark() }},
+		"trimmed after a stop":       {20, 0, trim},
+		"inactive after a stop":      {20, 0, remove},
+		"compacted but retained":     {10, 10, compact},
+		"compacted and trimmed":      {10, 0, func(c *sinkTest) { compact(c); trim(c) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newSinkTest(t, sharedBroker(t))

@@ -19,12 +19,12 @@ const maxReplayChanges = 800_000
 
 // The reasons why duplicates are possible.
 const (
-	reasonNoMarks  = "the stored position has no valid read-back marks"
-	reasonDeleted  = "messages published since the stored position may have been deleted; raise the retention with pulsar-admin namespaces set-retention"
-	reasonOverflow = "too many messages were published since the stored position"
-	reasonLate     = "the broker stored other messages after the read-back"
-	reasonOrder    = "a change must follow a message of its key that was published again"
-	reasonMoved    = "a change was published to another partition before"
+	reasonNoBookmarks = "the stored position has no valid read-back bookmarks"
+	reasonDeleted     = "messages published since the stored position may have been deleted; raise the retention with pulsar-admin namespaces set-retention"
+	reasonOverflow    = "too many messages were published since the stored position"
+	reasonLate        = "the broker stored other messages after the read-back"
+	reasonOrder       = "a change must follow a message of its key that was published again"
+	reasonMoved       = "a change was published to another partition before"
 )
 
 // recovery tracks whether the connector may still repeat changes of earlier sessions.
@@ -36,7 +36,7 @@ type recovery struct {
 	// It affects only warnings.
 	interrupted bool
 
-	stored marks // read-only
+	stored bookmarks // read-only
 	passed func(id string) bool
 	budget atomic.Int64
 	warned sync.Map // the set of logged reasons
@@ -44,22 +44,22 @@ type recovery struct {
 
 // Resume implements [target.Deduplicator].
 func (s *sink) Resume(_ context.Context, from target.Replay) error {
-	s.marks.destination = hashName(fmt.Sprint(s.Config))
+	s.bookmarks.destination = hashName(fmt.Sprint(s.Config))
 	if from.Fresh || s.Config.shared {
 		return nil
 	}
-	stored, ok := parseMarks(from.State.Marks)
+	stored, ok := parseBookmarks(from.State.Marks)
 	if !ok {
-		stored.since = timeMark{s.session, time.Now()}
-		s.warnDuplicates("", reasonNoMarks)
-	} else if stored.destination != s.marks.destination {
+		stored.since = timeBookmark{s.session, time.Now()}
+		s.warnDuplicates("", reasonNoBookmarks)
+	} else if stored.destination != s.bookmarks.destination {
 		s.Logger.Warn("the Pulsar service URL or namespace has changed; earlier records are not published again")
 	}
 	r := &s.recovery
 	r.active, r.stored, r.passed = true, stored, from.Expired(from.State.Position)
 	r.budget.Store(maxReplayChanges)
 	r.interrupted = stored.endedBy == 0 || stored.endedBy+1 != s.session
-	maps.Copy(s.marks.partitions, stored.partitions)
+	maps.Copy(s.bookmarks.partitions, stored.partitions)
 	if !r.interrupted {
 		s.settled.Store(&commit{state: from.State, since: stored.since})
 	}
@@ -75,7 +75,7 @@ func (s *sink) recoverPartitions(ctx context.Context, partitions []*partition) e
 	})
 }
 
-// skip reports whether p's partition already contains record r. If not, it sets p.movesMark.
+// skip reports whether p's partition already contains record r. If not, it sets p.movesBookmark.
 func (s *sink) skip(p *pending, r *format.Record, t *topic) bool {
 	if s.recovery.active && len(r.MessageID()) > 0 {
 		s.recovery.newBytes += r.Size()
@@ -83,7 +83,7 @@ func (s *sink) skip(p *pending, r *format.Record, t *topic) bool {
 	if len(t.replaying) > 0 && s.matchReplay(p, string(r.MessageID()), t) {
 		return true
 	}
-	p.movesMark = p.partition.replay == nil
+	p.movesBookmark = p.partition.replay == nil
 	return false
 }
 
@@ -122,12 +122,12 @@ func (s *sink) checkFirstEntry(p *pending) {
 	}
 }
 
-// advanceRecovery returns the value of marks.since for a commit.
+// advanceRecovery returns the value of bookmarks.since for a commit.
 //
 // That time must not advance while any partition, even an unopened one, may hold changes that
 // await their replay. No earlier session sent more than one buffer beyond the first change that
 // is missing, so recovery ends after this one has published clearly more.
-func (s *sink) advanceRecovery() timeMark {
+func (s *sink) advanceRecovery() timeBookmark {
 	if r := &s.recovery; r.active {
 		if r.newBytes/2 <= s.Config.bufferBytes {
 			return r.stored.since
@@ -137,7 +137,7 @@ func (s *sink) advanceRecovery() timeMark {
 			t.dropReplays(func(*replay) bool { return true })
 		}
 	}
-	return timeMark{s.session, time.Now().Add(-s.batchDelay)} // a later message may join an open batch
+	return timeBookmark{s.session, time.Now().Add(-s.batchDelay)} // a later message may join an open batch
 }
 
 // warnDuplicates logs each reason once per session.

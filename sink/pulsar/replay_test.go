@@ -25,10 +25,10 @@ type crashModel struct {
 
 // runSession sends the changes up to end in key-based batches, and commits some of them.
 func (m *crashModel) runSession(end int, crash bool) {
-	marks, _ := parseMarks(m.stored)
+	bookmarks, _ := parseBookmarks(m.stored)
 	var budget atomic.Int64
 	budget.Store(1000)
-	start := int(marks.partitions[0].entry)
+	start := int(bookmarks.partitions[0].entry)
 	if m.lossy && m.IntN(2) == 0 {
 		start += m.IntN(len(m.entries) - start + 1)
 		budget.Store(m.Int64N(20))
@@ -67,21 +67,21 @@ func (m *crashModel) runSession(end int, crash bool) {
 	for ; m.position < end && m.IntN(4) > 0; m.position++ {
 		if p := sent[m.position]; p != nil && !p.done.Load() {
 			break
-		} else if p != nil && p.movesMark {
-			marks.advance(0, p.entry)
+		} else if p != nil && p.movesBookmark {
+			bookmarks.advance(0, p.entry)
 		}
 		delete(sent, m.position)
 	}
 	for _, p := range sent {
 		s.queue.link(p)
 	}
-	m.stored = marks.checkpoint(now, timeMark{time: now}, s.queue.acknowledged)
+	m.stored = bookmarks.checkpoint(now, timeBookmark{time: now}, s.queue.acknowledged)
 }
 
 func TestReplay_CrashModel(t *testing.T) {
 	const changes = 16
 	for seed := range uint64(2000) {
-		m := crashModel{Rand: rand.New(rand.NewPCG(seed, 0)), lossy: seed%2 == 1, stored: new(marks).encode()}
+		m := crashModel{Rand: rand.New(rand.NewPCG(seed, 0)), lossy: seed%2 == 1, stored: new(bookmarks).encode()}
 		want, got := map[string][]int{}, map[string][]int{}
 		for c := range changes {
 			key := strconv.Itoa(m.IntN(3))
@@ -128,31 +128,31 @@ func TestReplay_RequiresKeyAndOrder(t *testing.T) {
 	}
 }
 
-func TestMarks_Bounded(t *testing.T) {
+func TestBookmarks_Bounded(t *testing.T) {
 	now, none := time.Unix(1_800_000_000, 0), new(queue).acknowledged
-	m := marks{partitions: map[partitionID]mark{}}
+	m := bookmarks{partitions: map[partitionID]bookmark{}}
 	for i := range 5000 {
 		m.advance(partitionID(hashName(strconv.Itoa(i))), entryID{1 << 30, 50_000})
 	}
 	busy := partitionID(hashName("77"))
 	m.advance(busy, entryID{1 << 30, 50_001})
-	text := m.checkpoint(now, timeMark{time: now}, none)
-	if got, ok := parseMarks(text); !ok || len(text) > 4096 || got.partitions[busy].entry != 50_001 || !got.since.time.Equal(now) {
+	text := m.checkpoint(now, timeBookmark{time: now}, none)
+	if got, ok := parseBookmarks(text); !ok || len(text) > 4096 || got.partitions[busy].entry != 50_001 || !got.since.time.Equal(now) {
 		t.Errorf("%d bytes, valid %v, since %v, latest partition %v", len(text), ok, got.since, got.partitions[busy])
 	}
 	for _, text := range []string{"", "!", "AQ", "AgA", "AYA", "AQAA"} {
-		if _, ok := parseMarks(text); ok {
+		if _, ok := parseBookmarks(text); ok {
 			t.Errorf("accepted %q", text)
 		}
 	}
 }
 
-func FuzzParseMarks(f *testing.F) {
+func FuzzParseBookmarks(f *testing.F) {
 	fuzztest.Run(f, func(t *testing.T, text string) {
 		t.Helper()
-		m, _ := parseMarks(text)
-		if again, ok := parseMarks(m.encode()); !ok || again.since.session != m.since.session || len(again.partitions) != min(len(m.partitions), maxMarks) {
+		m, _ := parseBookmarks(text)
+		if again, ok := parseBookmarks(m.encode()); !ok || again.since.session != m.since.session || len(again.partitions) != min(len(m.partitions), maxBookmarks) {
 			t.Errorf("%+v became %+v", m, again)
 		}
-	}, (&marks{endedBy: 3, partitions: map[partitionID]mark{1 << 60: {entryID{5, 300}, 1}, 2: {}}}).encode())
+	}, (&bookmarks{endedBy: 3, partitions: map[partitionID]bookmark{1 << 60: {entryID{5, 300}, 1}, 2: {}}}).encode())
 }

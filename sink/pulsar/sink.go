@@ -54,8 +54,8 @@ type sink struct {
 	pool     sync.Pool // holds *pending values
 
 	// These fields belong to the goroutine that reports commits, once the queue is in use.
-	commits uint64
-	marks   marks
+	commits   uint64
+	bookmarks bookmarks
 
 	stopped  chan struct{} // closed after the last call of a hook
 	released chan struct{} // closed after the client
@@ -65,7 +65,7 @@ func newSink(ctx context.Context, t Target, h target.Hooks) *sink {
 	s := &sink{Target: t, hooks: h, topics: map[string]*topic{}, stopped: make(chan struct{}), released: make(chan struct{})}
 	s.ctx, s.fail = context.WithCancelCause(context.WithoutCancel(ctx))
 	s.queue.ready, s.queue.space = make(chan struct{}, 1), make(chan struct{}, 1)
-	s.marks.partitions = map[partitionID]mark{}
+	s.bookmarks.partitions = map[partitionID]bookmark{}
 	s.pool.New = func() any {
 		p := &pending{}
 		p.callback = func(id pulsar.MessageID, _ *pulsar.ProducerMessage, err error) { s.acknowledge(p, id, err) }

@@ -92,10 +92,10 @@ func (t *sinkTest) close(s *sink) {
 	<-s.released
 }
 
-// commit stores a position with current marks.
+// commit stores a position with current bookmarks.
 func (t *sinkTest) commit(s *sink, next uint64) {
 	t.Helper()
-	s.marks.encodedAt = time.Time{}
+	s.bookmarks.encodedAt = time.Time{}
 	t.must(s.Commit(t.Context(), event.State{Position: event.Position{Offset: next}}), s.Flush(t.Context()))
 }
 
@@ -117,8 +117,8 @@ func (t *sinkTest) runSession(committed, published int) {
 	t.close(s)
 }
 
-func (t *sinkTest) editMarks(edit func(*marks)) {
-	m, _ := parseMarks(t.state.Marks)
+func (t *sinkTest) editBookmarks(edit func(*bookmarks)) {
+	m, _ := parseBookmarks(t.state.Marks)
 	edit(&m)
 	t.state.Marks = m.encode()
 }
@@ -172,7 +172,7 @@ func TestSink_RepeatedCrashes(t *testing.T) {
 			c := newSinkTest(t, sharedBroker(t), "producer."+setting, "producer.chunkMaxMessageSize=2")
 			c.broker.Admin(t, "POST", "namespaces/"+c.path("deduplication"), "true")
 			c.broker.CreateTopic(t, c.path("t"), partitions)
-			c.runSession(0, 200) // stores no partition's mark
+			c.runSession(0, 200) // stores no partition's bookmark
 			c.runSession(50, 60)
 			c.runSession(250, 300)
 			c.runSession(250, 250) // commits without opening the topic
@@ -187,19 +187,19 @@ func TestSink_RepeatedCrashes(t *testing.T) {
 	}
 }
 
-func TestSink_RecoveryHoldsTimeMark(t *testing.T) {
+func TestSink_RecoveryHoldsTimeBookmark(t *testing.T) {
 	c := newSinkTest(t, sharedBroker(t), "client.memoryLimitBytes=10000")
 	old := time.Unix(1_000_000_000, 0)
 	c.runSession(0, 0)
-	c.editMarks(func(m *marks) { m.since.time = old })
+	c.editBookmarks(func(m *bookmarks) { m.since.time = old })
 	s := c.open()
 	for n, held := range []bool{true, true, false} {
 		r := change("k", n)
 		r.value = strings.Repeat("x", 8000)
 		c.must(s.Append(t.Context(), batchOf(r)))
 		c.commit(s, uint64(n+1))
-		if m, _ := parseMarks(c.state.Marks); m.since.time.Equal(old) != held {
-			t.Errorf("after change %d, the time mark is %v", n, m.since)
+		if m, _ := parseBookmarks(c.state.Marks); m.since.time.Equal(old) != held {
+			t.Errorf("after change %d, the time bookmark is %v", n, m.since)
 		}
 	}
 }
@@ -250,7 +250,7 @@ func TestSink_Shared(t *testing.T) {
 		c.must(c.append(s, 0, 5), s.Flush(t.Context()))
 	}
 	if n := len(c.broker.Consume(t, c.path("t"))); n != 10 || c.state.Marks != "" {
-		t.Errorf("%d messages and the marks %q, want 10 and none", n, c.state.Marks)
+		t.Errorf("%d messages and the bookmarks %q, want 10 and none", n, c.state.Marks)
 	}
 }
 

@@ -37,7 +37,7 @@ func retried(in *Input) { in.Memory.Started = true }
 
 func positionLost(in *Input) { in.Memory.PositionLost = true }
 
-func unprovenReset(in *Input) { in.Stored.State.Schema = 0 }
+func resetWithoutTables(in *Input) { in.Stored.State.Schema = 0 }
 
 func raftLost(in *Input) { in.Stored.Raft, in.Stored.Writer, in.Stored.Tables = event.State{}, 0, 0 }
 
@@ -89,8 +89,8 @@ func TestMake(t *testing.T) {
 	f("position lost", Plan{Action: Initialize, History: 7, LastRun: 7, AbortsSnapshot: true}, mode(config.WhenNeeded), retried, positionLost, interrupted)
 	f("recovery", Plan{Action: ReloadTables, History: 7, LastRun: 7}, mode(config.Recovery))
 	f("recovery, retry", Plan{Action: Resume, History: 7}, mode(config.Recovery), retried)
-	f("reset", Plan{Action: ReloadTables, History: 7, LastRun: 7, SetByOperator: true}, mode(config.Always), unprovenReset)
-	f("reset, at least once", Plan{Action: ReloadTables, History: 7, SetByOperator: true}, unprovenReset, guarantee(AtLeastOnce))
+	f("reset", Plan{Action: ReloadTables, History: 7, LastRun: 7, SetByOperator: true}, mode(config.Always), resetWithoutTables)
+	f("reset, at least once", Plan{Action: ReloadTables, History: 7, SetByOperator: true}, resetWithoutTables, guarantee(AtLeastOnce))
 
 	exact, replays := Plan{Action: ResumeSnapshot, History: 7}, Plan{Action: ResumeSnapshot, History: 7, Replays: true}
 	f("atomic progress", exact, interrupted)

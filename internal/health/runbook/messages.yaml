@@ -1935,7 +1935,7 @@
     - match:
         - "cannot prove the table definitions of that time"
       remedy: >-
-        Choose a later time, or [start over](guides/runbook.md#start-over). Either more than 64 MiB of DDL follows the time, or the schema history does not explain a later change to a captured table. The usable history begins at the last first start, `snapshot.mode=recovery`, or reset to `now` or to a position with unproven definitions. A definition that was set or recovered also cuts it, and so does [pruning](reference/limits.md#schema-history).
+        Choose a later time, or [start over](guides/runbook.md#start-over). Either more than 64 MiB of DDL follows the time, or the schema history does not explain a later change to a captured table. The usable history begins at the last first start, `snapshot.mode=recovery`, or reset to `now` or to a position whose definitions could not be determined. A definition that was set or recovered also cuts it, and so does [pruning](reference/limits.md#schema-history).
     - match:
         - "was prepared at that time"
       remedy: >-

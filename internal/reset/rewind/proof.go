@@ -89,7 +89,7 @@ func proveFromHistory(ctx context.Context, s *search) (_ history, changed bool, 
 	entries, supplied := stored.sinceLoad()
 	p := newProof(s, entries)
 	if err := p.run(ctx); err != nil {
-		if IsUnproven(err) && prune.Floor(stored) != 0 {
+		if IsForgotten(err) && prune.Floor(stored) != 0 {
 			err = fmt.Errorf("%w, possibly because the history was pruned", err)
 		}
 		return nil, false, err
@@ -139,7 +139,7 @@ func newProof(s *search, entries history) *proof {
 }
 
 func (p *proof) run(ctx context.Context) error {
-	var unproven []schema.DDL // the statements that could not be undone, the last one first
+	var irreversible []schema.DDL // the statements that could not be undone, the last one first
 	for i, s := range slices.Backward(p.steps) {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -151,11 +151,11 @@ func (p *proof) run(ctx context.Context) error {
 			return err
 		}
 		if p.exhausted {
-			unproven = append(unproven, s.ddl)
+			irreversible = append(irreversible, s.ddl)
 		}
 	}
 	removed := newRemovedTables(p.entries, p.tracker) // a view or an absent table counts too, and may get a needless mark
-	for _, d := range slices.Backward(unproven) {
+	for _, d := range slices.Backward(irreversible) {
 		removed.addStatement(d)
 	}
 	p.entries = removed.appendTo(p.entries)
@@ -272,7 +272,7 @@ func (p *proof) isRedundant(i int, id schema.ID) bool {
 // conditional matches every statement that may contain IF NOT EXISTS.
 var conditional = regexp.MustCompile(`(?is)\bIF\b.*\bNOT\b.*\bEXISTS\b`)
 
-// forgetChanged marks the tables and databases that a statement changes as unknown.
+// forgetChanged forgets the tables and databases that a statement changes.
 func (p *proof) forgetChanged(d schema.DDL) error {
 	added, err := p.apply(p.entries, d)
 	if err != nil {

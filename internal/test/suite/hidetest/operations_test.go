@@ -151,7 +151,7 @@ func (r *run) renameUnlogged() {
 }
 
 // renameUnseen runs renames that the connectors will not read. No rewind may cross them, because
-// the earlier table definitions are then unproven.
+// the earlier table definitions are then unknown.
 func (r *run) renameUnseen() (renamed []*table) {
 	renamed = r.chooseTables()
 	for _, tb := range renamed {

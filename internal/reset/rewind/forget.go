@@ -11,7 +11,7 @@ import (
 	"cdcd/schema"
 )
 
-// ForgetChanged returns the history entries that mark a table as unknown if DDL between cfg.Start and
+// ForgetChanged returns the history entries that make a table unknown if DDL between cfg.Start and
 // end may have changed its columns, or has removed it. The current argument holds the definitions at end, which
 // could mislabel earlier rows of such a table. Statements are applied to scratch. skipsUnknown is set if the
 // stream skips the rows of a table whose definition it loses, instead of stopping. visit receives each
@@ -115,6 +115,6 @@ func (p *proof) keepsRows(current *schema.Tracker, d schema.DDL, skipsUnknown bo
 	return err == nil && !slices.ContainsFunc(added, func(t *schema.Table) bool { return t.Unread != "" })
 }
 
-// IsUnproven reports whether err is about a table that this package has marked as unknown. The
+// IsForgotten reports whether err is about a table whose definition this package has forgotten. The
 // schema history stores only the text of that reason.
-func IsUnproven(err error) bool { return strings.Contains(err.Error(), lacksDefinition) }
+func IsForgotten(err error) bool { return strings.Contains(err.Error(), lacksDefinition) }
