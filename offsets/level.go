@@ -25,8 +25,8 @@ const (
 	Level3 Level = 3
 	// Level4 (release 0.4) adds the commands UpdateMarks and PruneTables, Entry.Ends, and fields of Offset.
 	Level4 Level = 4
-	// Level5 (release 0.5) adds fields of the schema history and of marks, and connector properties that older
-	// releases ignore.
+	// Level5 (release 0.5) adds fields of the schema history and of marks, the fencing of all notes, and
+	// connector properties that older releases ignore.
 	Level5 Level = 5
 	Newest       = Level5
 )

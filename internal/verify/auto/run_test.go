@@ -166,3 +166,13 @@ func TestPruneRecords_ExpiresGuardsOfAbsentTables(t *testing.T) {
 		})
 	}
 }
+
+// The record holds the deletes that count towards a limit, so it must not silently start from zero.
+func TestLoad_MarksUnreadableRecord(t *testing.T) {
+	s := New(Config{Marks: mark.NewRecorder(mark.Config{Scope: oneTopic{}, Logger: zap.NewNop()})})
+	o := mark.Output{Table: schema.ID{Database: "d", Name: "t"}}
+	note.Verification.Of(o).Set(s.cfg.Marks, []byte(`{"partial":true,"deletes":"many"}`))
+	if r := s.load(o); r.Partial || r.Output != o || !s.cfg.Marks.Has(mark.Key{Output: o, Reason: mark.Source}) {
+		t.Errorf("got the record %+v and the marks %v", r, s.cfg.Marks.List())
+	}
+}
