@@ -98,9 +98,9 @@ func (c configChange) noteHiding(ctx context.Context, to registry) error {
 	if previous, err := c.parsePrevious(edit.IsProperty); err == nil {
 		rules = edit.Encode(&previous, c.key, "")
 	}
-	var update mark.Update
-	note.HidingRules.Set(&update, rules)
-	return to.Apply(ctx, offsets.UpdateMarks{Connector: c.name, Update: update})
+	notes := note.Map{}
+	note.HidingRules.Set(notes, rules)
+	return to.Apply(ctx, offsets.UpdateMarks{Connector: c.name, Update: mark.Update{Topics: notes}})
 }
 
 // addedTables returns the newly captured tables whose existing rows would not be published, and

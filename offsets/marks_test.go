@@ -48,11 +48,11 @@ func TestUpdateMarks_OutdatedSession(t *testing.T) {
 	set := func(id SessionID, entries map[string]string) Command {
 		return UpdateMarks{Connector: "c", Session: id, Update: mark.Update{Topics: entries}}
 	}
-	current := map[string]string{"/verify-since": "new", "/omitted/all": "1", "/used-topics": "due", "/hiding-rules": "new", "topic": "new"}
-	outdated := map[string]string{"/verify-since": "old", "/omitted/all": "", "/used-topics": "", "/hiding-rules": "old", "topic": "old", "/unproven/all": "7"}
+	current := map[string]string{"/verify-since": "new", "/omitted/all": "1", "/damaged/t": "1", "/hiding-rules": "new", "topic": "new"}
+	outdated := map[string]string{"/verify-since": "old", "/omitted/all": "", "/damaged/t": "", "/hiding-rules": "old", "topic": "old", "/unproven/all": "7"}
 	for level, want := range map[Level]map[string]string{
 		Level4: {"/verify-since": "new", "/hiding-rules": "old", "topic": "old"},
-		Level5: {"/verify-since": "new", "/omitted/all": "1", "/used-topics": "due", "/hiding-rules": "new", "topic": "old", "/unproven/all": "7"},
+		Level5: {"/verify-since": "new", "/omitted/all": "1", "/damaged/t": "1", "/hiding-rules": "new", "topic": "old", "/unproven/all": "7"},
 	} {
 		s := play(t, SetLevel{level}, session("c", 1, 1), session("c", 2, 1), set(2, current), set(1, outdated))
 		if got := s.Marks("c").Export().Topics; !maps.Equal(got, want) {

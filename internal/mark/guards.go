@@ -23,13 +23,13 @@ func setGuard(w note.Writer, g guard, m Mark) {
 // NewUpdate returns the update that adds marks of all outputs or of single ones, for a caller without a
 // recorder. It includes the guard that accompanies a [Source] mark of all outputs.
 func NewUpdate(marks ...Mark) Update {
-	u := Update{Put: marks}
+	guards := note.Map{}
 	for _, m := range marks {
 		if m.Reason == Source && m.Output.IsAll() {
-			setGuard(&u, note.Unproven, m)
+			setGuard(guards, note.Unproven, m)
 		}
 	}
-	return u
+	return Update{Put: marks, Topics: guards}
 }
 
 // The caller of these methods holds r.mu.

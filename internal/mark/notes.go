@@ -14,14 +14,6 @@ func (s *Set) ReadNote(n note.Name) string { return s.notes.ReadNote(n) }
 // ListNotes implements [note.Reader].
 func (s *Set) ListNotes() []note.Name { return s.notes.ListNotes() }
 
-// WriteNote implements [note.Writer].
-func (u *Update) WriteNote(n note.Name, value string) {
-	if u.Topics == nil {
-		u.Topics = map[string]string{}
-	}
-	u.Topics[n.String()] = value
-}
-
 // ReadNote implements [note.Reader].
 func (s *storage) ReadNote(n note.Name) string {
 	s.mu.Lock()
@@ -55,11 +47,15 @@ func (s *storage) locked() lockedNotes { return lockedNotes{&s.set, s} }
 
 func (l lockedNotes) WriteNote(n note.Name, value string) { l.storage.setEntry(n.String(), value) }
 
-// Evict deletes a note that is still needed, and sets the mark that its kind declares.
+// LostNote is the stored [Mark.Cause] of [Recorder.Evict].
+const LostNote = "cdcd has lost a fact that it had stored about the topic"
+
+// Evict deletes a note that is still needed, and sets the mark that its kind declares. The note may have
+// revealed other record keys, so a snapshot cannot clear that mark.
 func (r *Recorder) Evict(n note.Name) {
 	loss, o := n.Loss()
 	r.cfg.Logger.Info("discarded a note", zap.Stringer("note", n))
-	m := Mark{Key: Key{o, Reason(loss)}, Cause: Clip("cdcd has lost its note " + n.String()), Time: time.Now().UTC()}
+	m := Mark{Key: Key{o, Reason(loss)}, Cause: LostNote, Time: time.Now().UTC(), KeyChanged: true}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	n.Delete(r.locked()) // first, because the mark may replace a guard

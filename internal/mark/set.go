@@ -155,20 +155,21 @@ const Dismissal = "dismissal"
 
 // Remove returns the update that removes the selected marks. by names the cause.
 func (s *Set) Remove(selected Selector, by string) Update {
-	u := Update{Delete: s.Select(selected)}
+	guards := note.Map{}
+	u := Update{Delete: s.Select(selected), Topics: guards}
 	if by != Dismissal {
 		return u
 	}
 	for _, d := range u.Delete {
 		m := s.marks[d.Key]
 		if m.MayLackRows() {
-			setGuard(&u, note.Omitted, m)
+			setGuard(guards, note.Omitted, m)
 		}
 		if m.MayMoveKeys() {
-			setGuard(&u, note.Moved, m)
+			setGuard(guards, note.Moved, m)
 		}
 		if m.KeyChanged {
-			setGuard(&u, note.Rekeyed, m)
+			setGuard(guards, note.Rekeyed, m)
 		}
 	}
 	return u

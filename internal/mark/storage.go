@@ -91,6 +91,9 @@ func (s *storage) HasTopic(name string) bool {
 
 // SetTopic stores the identity of a topic before the next commit. "" deletes it.
 func (s *storage) SetTopic(name, identity string) {
+	if note.IsNote(name) { // Kafka rejects such a name
+		return
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.setEntry(name, identity)

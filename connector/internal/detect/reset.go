@@ -31,10 +31,10 @@ func (r Reset) Update() mark.Update {
 	u := mark.NewUpdate(r.Marks()...)
 	if last := r.Last.Position; len(u.Put) > 0 && r.Next.Position.IsZero() && !last.IsZero() {
 		last.Prepared = nil
-		note.FormerPosition.Set(&u, last)
+		note.FormerPosition.Set(note.Map(u.Topics), last)
 	}
 	if r.resumesFromKafka() && r.Kafka.Schema < r.Tables { // each edit adds a version
-		note.RestoredBackup.Set(&u, true)
+		note.RestoredBackup.Set(note.Map(u.Topics), true)
 	}
 	return u
 }

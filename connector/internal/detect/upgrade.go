@@ -37,9 +37,9 @@ func NoteReplaced(marks *mark.Set, recorder routing.Recorder, recorded string, p
 		recorder.Config = &replaced
 		encoded = encodeNote(recorder)
 	}
-	var u mark.Update
-	note.PreviousConfig.Set(&u, encoded)
-	return u
+	notes := note.Map{}
+	note.PreviousConfig.Set(notes, encoded)
+	return mark.Update{Topics: notes}
 }
 
 // CompleteRecord adds the parts that a record of the schema history lacks.
@@ -50,7 +50,11 @@ func (s *Start) CompleteRecord(recorded routing.Record) routing.Record {
 		}
 		return recorded
 	}
-	noted := s.Recorder.Decode(note.PreviousConfig.Get(s.marks))
+	stored, exists := note.PreviousConfig.Lookup(s.marks)
+	noted := s.Recorder.Decode(stored)
+	if exists && !noted.IsComplete() { // it is damaged, or cluster.secret has changed
+		s.marks.Evict(note.PreviousConfig.Name)
+	}
 	if recorded.Lists != "" && recorded.Lists != routing.UnknownLists {
 		noted.Lists, noted.ListsDigest = recorded.Lists, ""
 	}

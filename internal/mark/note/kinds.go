@@ -46,7 +46,7 @@ var (
 	KeyFormat = newKind(Rule{Prefix: "key-format", Role: Evidence, Ends: Explicit, IfLost: MarksValues}, byOutputName(), asFormats())
 	// KeyDamaged means that the topic has received no record since Kafka damaged it. While that mark
 	// exists, the next record may have another key format, because the repair checks the keys.
-	KeyDamaged = newKind(Rule{Prefix: "key-damaged", Role: State, Ends: Explicit, IfLost: Harmless}, byOutputName(), asFlag("1"))
+	KeyDamaged = newKind(Rule{Prefix: "key-damaged", Role: Evidence, Ends: Explicit, IfLost: Harmless}, byOutputName(), asFlag("1"))
 	// PreviousConfig holds the lists and routing, encoded as in the schema history. After an upgrade, that
 	// history lacks them until the next start, which compares with the note instead. A running connector
 	// writes the note when the cluster is finalized. Otherwise an edit writes it first.
@@ -65,7 +65,7 @@ var (
 	Damaged = newEnumerable(Rule{Prefix: "damaged", Role: Evidence, Ends: Explicit, IfLost: MarksTarget}, byTopic(), asFlag("1"))
 	// UsedTopics means that Kafka was unavailable at the first start, so the check for older records must
 	// precede the first write.
-	UsedTopics = newNote(Rule{Prefix: "used-topics", Role: Evidence, Ends: Explicit, IfLost: MarksSource}, asFlag("due"))
+	UsedTopics = newNote(Rule{Prefix: "used-topics", Role: State, Ends: Explicit, IfLost: MarksSource}, asFlag("due"))
 	// FormerPosition holds the position that a reset has discarded. The next start checks that its server
 	// has reached it.
 	FormerPosition = newNote(Rule{Prefix: "former-position", Role: Evidence, Ends: Explicit, IfLost: MarksSource}, asJSON[event.Position]())

@@ -37,10 +37,10 @@ type sample struct {
 func pin[V any](n note.Note[V], v V, name, value string) sample {
 	check := func(t *testing.T) {
 		t.Helper()
-		var u mark.Update
-		n.Set(&u, v)
-		if want := map[string]string{name: value}; !maps.Equal(u.Topics, want) {
-			t.Errorf("stored %q, want %q", u.Topics, want)
+		stored := note.Map{}
+		n.Set(stored, v)
+		if want := (note.Map{name: value}); !maps.Equal(stored, want) {
+			t.Errorf("stored %q, want %q", stored, want)
 		}
 		if got, ok := n.Lookup(note.Map{name: value}); !ok || !reflect.DeepEqual(got, v) {
 			t.Errorf("read %+v, %t; want %+v", got, ok, v)
@@ -140,7 +140,7 @@ func TestKinds(t *testing.T) {
 
 func checkCorruption(t *testing.T, s sample) {
 	t.Helper()
-	// A flag has no wrong value. The user of a text treats an unknown one as a changed configuration.
+	// A flag has no wrong value. Only the user of a text can check it.
 	acceptsAnyValue := []string{"cascade-unchecked", "key-damaged", "damaged", "used-topics", "restored-backup", "previous-config", "hiding-rules", "snapshot-omits"}
 	for _, value := range []string{s.value, "\x00", "null", s.value + "]"} {
 		r := newRecorder(s, value)
@@ -179,6 +179,9 @@ func expectLoss(t *testing.T, r *mark.Recorder, s sample, lost string) {
 	}
 	for _, m := range r.List() {
 		got = append(got, m.Key)
+		if m.SnapshotRepairs() {
+			t.Errorf("a snapshot would clear the mark %v, although the keys may have changed", m.Key)
+		}
 	}
 	if !slices.Equal(got, want) || r.ReadNote(s.Name) == lost {
 		t.Errorf("after the loss of %q: got the marks %v and the value %q, want %v", lost, got, r.ReadNote(s.Name), want)
@@ -254,6 +257,14 @@ func TestUnknownKind_IsKept(t *testing.T) {
 	}
 }
 
+// Release 0.4 wrote this value after DDL on a table whose definition was unknown.
+func TestKeyFormat_ReadsVersionZero(t *testing.T) {
+	got, ok := note.KeyFormat.Of(output).Lookup(note.Map{"/key-format/d.t": "1608 98a7;0;1608 "})
+	if want := (note.Formats{Current: note.Format{"1608", "98a7"}}); !ok || got != want {
+		t.Errorf("got %+v, %t; want %+v", got, ok, want)
+	}
+}
+
 func TestBacklog_OverflowsAbove8KiB(t *testing.T) {
 	r := mark.NewRecorder(mark.Config{})
 	for _, length := range []int{8000, 8200} {
@@ -280,9 +291,9 @@ func FuzzKinds(f *testing.F) {
 			}
 		}
 		parts := strings.SplitN(input+"||c", "|", 3)
-		o, stored := note.Output{Table: schema.ID{Database: parts[0], Name: parts[1]}, Contract: parts[2]}, mark.Update{}
-		note.Verification.Of(o).Set(&stored, json.RawMessage("{}"))
-		if got := maps.Collect(note.Verification.All(note.Map(stored.Topics))); got[o] == nil {
+		o, stored := note.Output{Table: schema.ID{Database: parts[0], Name: parts[1]}, Contract: parts[2]}, note.Map{}
+		note.Verification.Of(o).Set(stored, json.RawMessage("{}"))
+		if got := maps.Collect(note.Verification.All(stored)); got[o] == nil {
 			t.Errorf("the note of %q belongs to %q", o, got)
 		}
 	}, seeds...)

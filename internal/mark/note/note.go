@@ -99,7 +99,7 @@ func (k Enumerable[K, V]) All(r Reader) iter.Seq2[K, V] {
 	}
 }
 
-// Map holds encoded notes by their stored names. It implements [Reader].
+// Map holds encoded notes by their stored names. It implements [Store].
 type Map map[string]string
 
 // IsNote reports whether a key of the stored map belongs to a note.
@@ -107,6 +107,9 @@ func IsNote(key string) bool { return strings.HasPrefix(key, prefix) }
 
 // ReadNote implements [Reader].
 func (m Map) ReadNote(n Name) string { return m[n.stored] }
+
+// WriteNote implements [Writer]. It keeps an empty value, which is a deletion in an update.
+func (m Map) WriteNote(n Name, value string) { m[n.stored] = value }
 
 // ListNotes implements [Reader].
 func (m Map) ListNotes() []Name {

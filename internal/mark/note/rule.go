@@ -32,8 +32,8 @@ const (
 	Evidence Role = "evidence"
 	// Guard restricts automatic repairs. An outdated session may add it or make it stricter.
 	Guard Role = "guard"
-	// State is the owner's other knowledge. Its presence may permit a repair or prevent a mark, so an
-	// outdated session cannot write it.
+	// State is the owner's other knowledge. It is valid only with that owner's commits, or may permit a
+	// repair, so an outdated session cannot write it.
 	State Role = "state"
 )
 

@@ -98,8 +98,10 @@ func asFormats() codec[Formats] {
 			return s, true
 		}
 		until, err := strconv.ParseUint(m[3], 10, 64)
-		s.Previous, s.Until = Format{m[4], m[5]}, schema.Version(until)
-		return s, err == nil && until > 0
+		if until > 0 { // release 0.4 wrote 0 for a table whose definition was unknown, which has no rows to repeat
+			s.Previous, s.Until = Format{m[4], m[5]}, schema.Version(until)
+		}
+		return s, err == nil
 	}
 	return codec[Formats]{encode, decode}
 }

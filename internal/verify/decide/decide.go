@@ -181,8 +181,11 @@ const otherDatabase = "the topic has records that may come from another database
 
 func waitForHistory(s *Situation, _ *Decision) string {
 	approved := s.Guards.Approval.Through
+	isUnapproved := func(m mark.Mark) bool { return m.Reason == mark.Source && m.Serial > approved }
 	switch {
-	case s.hasMark(func(m mark.Mark) bool { return m.Reason == mark.Source && m.Serial > approved }):
+	case s.hasMark(func(m mark.Mark) bool { return isUnapproved(m) && m.Cause == mark.LostNote }):
+		return mark.LostNote
+	case s.hasMark(isUnapproved):
 		return "the server lacks transactions that were published"
 	case s.Guards.Unproven > approved:
 		return otherDatabase
