@@ -142,8 +142,8 @@ func (r *Recorder) Repeat(c Cause, text string, position func() string) {
 // mark records a cause. It appends the output to marked, unless the cause is a repetition.
 func (r *Recorder) mark(marked []Output, m Mark, recurs bool) []Output {
 	old, known := r.set.marks[m.Key]
-	if old.Cause == HidingEdit {
-		m.Cause = HidingEdit
+	if old.Cause == HidingEdit || (known && m.Cause == LostNote) {
+		m.Cause = old.Cause
 	}
 	m.Unverifiable, m.Obstacle = cmp.Or(m.Unverifiable, old.Unverifiable), cmp.Or(m.Obstacle, old.Obstacle)
 	if recurs && known && r.repeated[m.Key] && old.Snapshot == "" && (m.OnlyRemoves || !old.OnlyRemoves) {

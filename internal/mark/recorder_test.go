@@ -316,3 +316,14 @@ func TestRecorder_NotesSurviveLossOfRaft(t *testing.T) {
 		t.Errorf("got the notes %v and the topics %v", g.ListNotes(), g.Topics())
 	}
 }
+
+// An operator must learn of a restore before approving its repair.
+func TestEvict_KeepsEarlierCause(t *testing.T) {
+	g := newRig(t)
+	g.commit(Of(Source, tableID("a")))
+	g.Evict(note.FormerPosition.Name)
+	g.expect("a source, b source")
+	if marks := g.List(); marks[0].Cause != "cause" || marks[1].Cause != LostNote || marks[1].KeyChanged {
+		t.Errorf("got the marks %+v", marks)
+	}
+}

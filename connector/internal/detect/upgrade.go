@@ -52,7 +52,7 @@ func (s *Start) CompleteRecord(recorded routing.Record) routing.Record {
 	}
 	stored, exists := note.PreviousConfig.Lookup(s.marks)
 	noted := s.Recorder.Decode(stored)
-	if exists && !noted.IsComplete() { // it is damaged, or cluster.secret has changed
+	if exists && !noted.IsComplete() { // it is damaged, or its lists need an earlier cluster.secret
 		s.marks.Evict(note.PreviousConfig.Name)
 	}
 	if recorded.Lists != "" && recorded.Lists != routing.UnknownLists {

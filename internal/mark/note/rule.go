@@ -28,7 +28,8 @@ type Role string
 
 // The roles.
 const (
-	// Evidence lets a later session detect a cause. An outdated session may add it, but not change it.
+	// Evidence lets a later session detect or explain a cause. An outdated session may add it, but not
+	// change it.
 	Evidence Role = "evidence"
 	// Guard restricts automatic repairs. An outdated session may add it or make it stricter.
 	Guard Role = "guard"

@@ -53,7 +53,7 @@ func newRepairMonitor(t *trace, j *journal) *repairMonitor {
 
 // waitReasons lists a phrase of each reason for which a repair needs approval.
 func waitReasons() []string {
-	return []string{"lacks transactions that were published", "may come from another database", "the table is empty", "cdcd.repair.max.deletes", "cdcd.repair.max.writes", "may have moved"}
+	return []string{"lacks transactions that were published", "may come from another database", mark.LostNote, "the table is empty", "cdcd.repair.max.deletes", "cdcd.repair.max.writes", "may have moved"}
 }
 
 // onLog receives the messages of a node that uses the given raft and settings.
