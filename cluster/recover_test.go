@@ -15,6 +15,9 @@ import (
 // recovered makes the configuration's node, and others, the only members.
 func recovered(t *testing.T, cfg Config, keep ...string) *Recovery {
 	t.Helper()
+	// Raft names a snapshot by its index and the time in milliseconds, so an earlier recovery may have this name.
+	began := time.Now().UnixMilli()
+	wait.Until(t, "the next millisecond", func() bool { return time.Now().UnixMilli() > began })
 	r, err := OpenRecovery(cfg, keep...)
 	if err != nil {
 		t.Fatal(err)
