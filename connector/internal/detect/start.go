@@ -35,8 +35,8 @@ type Point struct {
 	Reconfigured bool // State has changes that the start has yet to store
 }
 
-// Start holds the steps of a start that can set marks. Each precedes the commit of what it describes, unless
-// it states otherwise.
+// Start holds the steps of a start that can set marks. A step precedes the commit of its change, unless its
+// comment states otherwise.
 type Start struct {
 	Point
 
