@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 
@@ -39,7 +38,7 @@ func AddedTables(ctx context.Context, cfg config.Config, previous *config.Filter
 	if err != nil {
 		return nil, nil, err
 	}
-	tables = tableNames(slices.AppendSeq(routing.SelectIDs(tracker.Tables(), nil), maps.Keys(tracker.Unread())))
+	tables = tableNames(routing.ListExisting(tracker))
 	slices.Sort(tables)
 	return tables, snapshotCommands(cfg, info, tracker.Tables()), nil
 }

@@ -221,7 +221,7 @@ func (r *reconfiguration) handleAddedTables(ctx context.Context, lists string) e
 		}
 		return nil // expected after an upgrade
 	}
-	ids := slices.AppendSeq(routing.SelectIDs(r.at.tracker.Tables(), nil), maps.Keys(r.at.tracker.Unread()))
+	ids := routing.ListExisting(r.at.tracker)
 	// The schema history lacks the tables that were untracked or hidden from the account.
 	err = schema.Load(ctx, r.srv, newTracker(r.info, schema.WithFilter(func(id schema.ID) bool {
 		ids = append(ids, id)

@@ -2,7 +2,6 @@ package cascade
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -68,7 +67,7 @@ func NewWatch(cfg Config) *Watch {
 	}
 	w.dormant = cfg.Logged && !w.hasStoredBacklog()
 	w.loadHorizon()
-	for _, id := range slices.AppendSeq(routing.SelectIDs(cfg.Tracker.Tables(), nil), maps.Keys(cfg.Tracker.Unread())) {
+	for _, id := range routing.ListExisting(cfg.Tracker) {
 		if w.isCaptured(id) {
 			w.need(id)
 		}

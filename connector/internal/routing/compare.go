@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -175,4 +176,9 @@ func SelectIDs(tables []*schema.Table, match func(schema.ID) bool) (ids []schema
 		}
 	}
 	return ids
+}
+
+// ListExisting returns the names of a tracker's tables, including those whose definitions are unknown.
+func ListExisting(tracker *schema.Tracker) []schema.ID {
+	return slices.AppendSeq(SelectIDs(tracker.Tables(), nil), maps.Keys(tracker.Unread()))
 }

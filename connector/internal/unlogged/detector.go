@@ -1,7 +1,6 @@
 package unlogged
 
 import (
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -73,7 +72,7 @@ type Detector struct {
 
 // NewDetector returns a Detector for a stream that starts at the tracker's position.
 func NewDetector(cfg Config) *Detector {
-	note.Prune(cfg.Marks, slices.AppendSeq(routing.SelectIDs(cfg.Tracker.Tables(), nil), maps.Keys(cfg.Tracker.Unread())))
+	note.Prune(cfg.Marks, routing.ListExisting(cfg.Tracker))
 	return &Detector{cfg: cfg, empty: map[schema.ID]int{}}
 }
 
