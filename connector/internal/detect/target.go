@@ -88,10 +88,7 @@ func (o *Observer) noteUnclaimed(topics *routing.Topics, tables []*schema.Table,
 
 // markUnclaimed applies the notes of noteUnclaimed to the configuration of a start.
 func (s *Start) markUnclaimed(ctx context.Context) error {
-	var names []string
-	for name := range note.Damaged.All(s.marks) {
-		names = append(names, name)
-	}
+	names := slices.Collect(maps.Keys(note.Damaged.Keys(s.marks)))
 	if len(names) == 0 {
 		return nil
 	}

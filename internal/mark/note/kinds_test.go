@@ -140,7 +140,7 @@ func TestKinds(t *testing.T) {
 
 func checkCorruption(t *testing.T, s sample) {
 	t.Helper()
-	// A flag has no wrong value. Only the user of a text can check it.
+	// Any value sets a flag, and only the package that uses a string can validate it.
 	acceptsAnyValue := []string{"cascade-unchecked", "key-damaged", "damaged", "used-topics", "restored-backup", "previous-config", "hiding-rules", "snapshot-omits"}
 	for _, value := range []string{s.value, "\x00", "null", s.value + "]"} {
 		r := newRecorder(s, value)
@@ -293,8 +293,8 @@ func FuzzKinds(f *testing.F) {
 		parts := strings.SplitN(input+"||c", "|", 3)
 		o, stored := note.Output{Table: schema.ID{Database: parts[0], Name: parts[1]}, Contract: parts[2]}, note.Map{}
 		note.Verification.Of(o).Set(stored, json.RawMessage("{}"))
-		if got := maps.Collect(note.Verification.All(stored)); got[o] == nil {
-			t.Errorf("the note of %q belongs to %q", o, got)
+		if got := note.Verification.Keys(stored); !got[o] || note.Verification.Of(o).Get(stored) == nil {
+			t.Errorf("the note of %q belongs to %v", o, got)
 		}
 	}, seeds...)
 }

@@ -1,7 +1,6 @@
 package note
 
 import (
-	"iter"
 	"strings"
 )
 
@@ -65,7 +64,7 @@ type Kind[K comparable, V any] struct {
 	codec codec[V]
 }
 
-// Of returns the note of a key.
+// Of returns the note for the given key.
 func (k Kind[K, V]) Of(key K) Note[V] {
 	return Note[V]{k.rule.name(k.keys.encode(key)), k.rule, k.codec}
 }
@@ -85,18 +84,19 @@ func (k Kind[K, V]) Names(r Reader) map[Name]bool {
 // table's name may contain a dot.
 type Enumerable[K comparable, V any] struct{ Kind[K, V] }
 
-// All returns the readable notes of the kind, in any order. The caller may change r meanwhile.
-func (k Enumerable[K, V]) All(r Reader) iter.Seq2[K, V] {
-	return func(yield func(K, V) bool) {
-		for n := range k.Names(r) {
-			text, _ := k.rule.cutKey(n)
-			key, isKey := k.keys.decode(text)
-			v, isValue := k.codec.parse(r.ReadNote(n))
-			if isKey && isValue && !yield(key, v) {
-				return
-			}
+// Keys returns the keys of the existing notes of the kind.
+func (k Enumerable[K, V]) Keys(r Reader) map[K]bool {
+	keys := map[K]bool{}
+	for _, n := range r.ListNotes() {
+		text, isKind := k.rule.cutKey(n)
+		if !isKind {
+			continue
+		}
+		if key, ok := k.keys.decode(text); ok {
+			keys[key] = true
 		}
 	}
+	return keys
 }
 
 // Map holds encoded notes by their stored names. It implements [Store].

@@ -1,7 +1,6 @@
 package auto
 
 import (
-	"maps"
 	"time"
 
 	"cdcd/internal/mark"
@@ -27,7 +26,7 @@ func (s *Scheduler) watchesSharing() bool { return s.cfg.Reroutes && s.cfg.Polic
 
 // noteSharing updates the [note.TopicWriter] of each topic.
 func (s *Scheduler) noteSharing(now time.Time) {
-	former := maps.Collect(note.TopicWriter.All(s.cfg.Marks))
+	former := note.TopicWriter.Keys(s.cfg.Marks)
 	if !s.watchesSharing() {
 		note.SharingWatched.Delete(s.cfg.Marks)
 		for topic := range former {

@@ -83,8 +83,9 @@ func (s *Scheduler) List() (list status.VerificationList, ok bool) {
 // ListStored is like [Scheduler.List] for a connector that does not run.
 func ListStored(connector string, set *mark.Set) status.VerificationList {
 	outputs := []status.Verification{}
-	for _, stored := range note.Verification.All(set) {
-		if r, err := parseRecord(stored); err == nil { // otherwise the next session evicts it
+	for o := range note.Verification.Keys(set) {
+		stored, readable := note.Verification.Of(o).Lookup(set)
+		if r, err := parseRecord(stored); readable && err == nil { // otherwise the next session evicts it
 			outputs = append(outputs, r.describe())
 		}
 	}
