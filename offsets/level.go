@@ -55,7 +55,7 @@ func Needs(c Command) Level {
 	case Configure, Restart, NoteTopics:
 		return Level2
 	case UpdateMarks:
-		if slices.ContainsFunc(c.Update.Put, func(m mark.Mark) bool { return m.Obstacle != mark.Obstacle{} || m.OnlyRemoves }) {
+		if slices.ContainsFunc(c.Update.Put, mark.Mark.NeedsLevel5) {
 			return Level5
 		}
 		return Level4

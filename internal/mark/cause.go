@@ -14,6 +14,7 @@ type Cause struct {
 	// Rekeys means that the keys have other bytes or partitions, which no repair can move. It implies KeyChanged.
 	Rekeys      bool
 	OnlyRemoves bool // see [Mark.OnlyRemoves]
+	Alters      bool // see [Mark.Altered]
 	// Omits means that an operator has chosen not to publish the remaining rows.
 	Omits bool
 	// Truncates means that TRUNCATE TABLE has emptied the tables.

@@ -28,6 +28,8 @@ const (
 	ByRestart   Remedy = "restart"      // a restart that reads the table's definition, and then a repair
 	BySnapshot  Remedy = "snapshot"
 	ByDismissal Remedy = "dismissal"
+
+	ByVerification Remedy = "verification" // cdcd verify, for an [Unverified] mark
 )
 
 // Obstacle is the reason why an ordinary repair cannot end a mark. Storing one needs level 5.
@@ -51,6 +53,8 @@ func (m Mark) Remedy() Remedy {
 	switch {
 	case m.Unverifiable == UnknownDefinition:
 		return ByRestart
+	case m.Unverifiable == "" && m.Reason == Unverified:
+		return ByVerification
 	case m.Unverifiable == "" && m.Obstacle == Obstacle{}:
 		return ByRepair
 	case m.Obstacle.Remedy == ByDismissal, m.Obstacle.Remedy != "" && (m.Unverifiable == "" || m.Unverifiable == m.Obstacle.Reason):
@@ -78,7 +82,10 @@ func (m Mark) Refusal() string { return cmp.Or(m.Unverifiable, m.Obstacle.Reason
 func (m Mark) FixCommand(connector string) string {
 	name, table := message.ShellWord(connector), m.Output.Table.String()
 	switch m.Remedy() {
-	case ByRepair, ByRebuild, ByRestart:
+	case ByRepair, ByRebuild, ByRestart, ByVerification:
+		if m.Reason == Unverified {
+			return "cdcd verify " + name + " " + message.ShellWord(table)
+		}
 		return "cdcd verify " + name + " --marked --repair"
 	case ByDeletes:
 		return "cdcd verify " + name + " " + message.ShellWord(table) + " --marked --repair --delete-extra"
@@ -116,7 +123,7 @@ func (m Mark) Steps(connector string) []Step {
 		if m.MayLackRows() && !m.KeyChanged && m.Obstacle.Remedy == "" && m.allowsSnapshot() && m.Unverifiable != Keyless && m.Output.Contract == "" {
 			return []Step{{"Publish its rows again, which deletes no keys", m.snapshotCommand(connector)}}
 		}
-	case ByRepair, ByDeletes, BySnapshot:
+	case ByRepair, ByDeletes, BySnapshot, ByVerification:
 	}
 	return nil
 }

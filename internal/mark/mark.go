@@ -24,11 +24,17 @@ const (
 	Source     Reason = "source"     // the database lost published transactions
 	Target     Reason = "target"     // Kafka lost or reordered committed records
 	Verify     Reason = "verify"     // a verification found a difference
+
+	// Unverified means that something has happened that cdcd cannot prove harmless. It needs level 5.
+	Unverified Reason = "unverified"
 )
+
+// IsDamage reports whether a difference is known or likely. Users know only such marks as marks.
+func (r Reason) IsDamage() bool { return r != Unverified }
 
 // Reasons returns all reasons.
 func Reasons() []Reason {
-	return []Reason{Incomplete, Values, Removed, Replaced, Cascade, Skipped, Source, Target, Verify}
+	return []Reason{Incomplete, Values, Removed, Replaced, Cascade, Skipped, Source, Target, Verify, Unverified}
 }
 
 // Output is a table's change topic, or one of its contracts. Package note declares it, because notes
@@ -62,6 +68,7 @@ type Mark struct {
 
 	KeyChanged bool `json:"keyChanged,omitempty"` // some cause may have changed the record keys
 	Truncated  bool `json:"truncated,omitempty"`  // the newest cause is TRUNCATE TABLE
+	Altered    bool `json:"altered,omitempty"`    // some cause of an [Unverified] mark is DDL
 	// OnlyRemoves means that no cause of a [Cascade] mark has updated rows. Storing it needs level 5.
 	OnlyRemoves bool `json:"onlyRemoves,omitempty"`
 	// Unverifiable explains why cdcd verify cannot repair the output, or is "".
@@ -91,6 +98,11 @@ func After(state event.State, o Output, reason Reason, cause string) Mark {
 	return m
 }
 
+// NeedsLevel5 reports whether m has a field or a reason that release 0.4 lacks.
+func (m Mark) NeedsLevel5() bool {
+	return m.Obstacle != Obstacle{} || m.OnlyRemoves || m.Reason == Unverified
+}
+
 // HidingEdit is the stored [Mark.Cause] of an edit that hides or reveals a column. Later causes do not
 // replace it.
 const HidingEdit = "an edit changed which values are hidden"
@@ -109,7 +121,7 @@ func (m Mark) KeepsKeysValid() bool {
 
 // MayLackRows reports whether the causes of m can leave a row without any record.
 func (m Mark) MayLackRows() bool {
-	return m.KeyChanged || !slices.Contains([]Reason{Values, Removed, Cascade, Verify}, m.Reason)
+	return m.KeyChanged || !slices.Contains([]Reason{Values, Removed, Cascade, Verify, Unverified}, m.Reason)
 }
 
 // MayMoveKeys reports whether m is a cascade that has changed record keys, if a foreign key is part of them.
@@ -121,6 +133,6 @@ func (m Mark) merge(other Mark) Mark {
 		m, other = other, m
 	}
 	m.KeyChanged, m.Schema = m.KeyChanged || other.KeyChanged, min(m.Schema, other.Schema)
-	m.OnlyRemoves = m.OnlyRemoves && other.OnlyRemoves
+	m.OnlyRemoves, m.Altered = m.OnlyRemoves && other.OnlyRemoves, m.Altered || other.Altered
 	return m
 }

@@ -29,7 +29,8 @@ type Config struct {
 	Logger   *zap.Logger
 	Position func() string // returns the connector's position
 	Commit   func()        // makes an idle connector commit soon
-	// HasLevel5 reports whether the cluster's level allows [Mark.Obstacle] and [Mark.OnlyRemoves]. It may be nil.
+	// HasLevel5 reports whether the cluster's level allows [Unverified], [Mark.Obstacle] and [Mark.OnlyRemoves].
+	// It may be nil.
 	HasLevel5 func() bool
 }
 
@@ -53,6 +54,8 @@ func NewRecorder(cfg Config) *Recorder {
 	return &Recorder{storage: newStorage(cfg.Store), cfg: cfg, repeated: map[Key]bool{}, reads: map[schema.ID]int{}}
 }
 
+func (r *Recorder) hasLevel5() bool { return r.cfg.HasLevel5 != nil && r.cfg.HasLevel5() }
+
 // Warn logs a warning, and calls Add with its message.
 func (r *Recorder) Warn(log *zap.Logger, c Cause, message string, fields ...zap.Field) {
 	log.Warn(message, fields...)
@@ -69,7 +72,7 @@ func (r *Recorder) Add(c Cause, text string) {
 	}
 	m := Mark{
 		Key: Key{Reason: c.Reason}, Cause: Clip(text), Position: Clip(c.Position), Time: time.Now().UTC(),
-		KeyChanged: c.KeyChanged || c.Rekeys, Truncated: c.Truncates, OnlyRemoves: c.OnlyRemoves,
+		KeyChanged: c.KeyChanged || c.Rekeys, Truncated: c.Truncates, OnlyRemoves: c.OnlyRemoves, Altered: c.Alters,
 	}
 	if c.Rekeys {
 		m.Obstacle = NeedsRebuild("the record keys have changed", false)
@@ -141,6 +144,9 @@ func (r *Recorder) Repeat(c Cause, text string, position func() string) {
 
 // mark records a cause. It appends the output to marked, unless the cause is a repetition.
 func (r *Recorder) mark(marked []Output, m Mark, recurs bool) []Output {
+	if m.Reason == Unverified && !r.hasLevel5() { // release 0.4 would count it as damage
+		return append(marked, m.Output)
+	}
 	old, known := r.set.marks[m.Key]
 	if old.Cause == HidingEdit || (known && m.Cause == LostNote) {
 		m.Cause = old.Cause
@@ -180,10 +186,15 @@ func (r *Recorder) markTables(marked []Output, m Mark, ids []schema.ID) []Output
 const maxLogged = 20
 
 func (r *Recorder) logMarked(m Mark, outputs []Output) {
-	if len(outputs) > 0 {
-		r.cfg.Logger.Info("marked topics that may differ from their tables", zap.String("reason", string(m.Reason)), zap.Int("count", len(outputs)),
-			zap.Stringers("outputs", outputs[:min(len(outputs), maxLogged)]), zap.String("cause", m.Cause), zap.String("position", m.Position))
+	if len(outputs) == 0 {
+		return
 	}
+	text := "marked topics that may differ from their tables"
+	if m.Reason == Unverified {
+		text = "topics are unverified"
+	}
+	r.cfg.Logger.Info(text, zap.String("reason", string(m.Reason)), zap.Int("count", len(outputs)),
+		zap.Stringers("outputs", outputs[:min(len(outputs), maxLogged)]), zap.String("cause", m.Cause), zap.String("position", m.Position))
 }
 
 // MarksOf returns the marks of an output.

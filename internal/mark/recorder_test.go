@@ -25,6 +25,7 @@ type testRaft struct {
 	mu       sync.Mutex
 	set      Set
 	level3   bool
+	level5   bool
 	writes   int
 	onUpdate func() error
 }
@@ -107,7 +108,8 @@ func newRig(t *testing.T) *rig {
 
 // crash starts a new recorder with the tables a and b.
 func (g *rig) crash() {
-	g.Recorder = NewRecorder(Config{Store: g.raft, Scope: g, Logger: zap.NewNop(), Position: func() string { return "here" }, Commit: func() {}})
+	g.Recorder = NewRecorder(Config{Store: g.raft, Scope: g, Logger: zap.NewNop(), Position: func() string { return "here" }, Commit: func() {},
+		HasLevel5: func() bool { return g.raft.level5 }})
 	g.check(g.Load(g.t.Context()))
 	g.check(g.Attach(g.t.Context(), g.topic, g.topic.stamp))
 	g.SetTables([]*schema.Table{{ID: tableID("a")}, {ID: tableID("b")}}, map[schema.ID]schema.Version{tableID("early"): 5, tableID("late"): 6})
@@ -325,5 +327,29 @@ func TestEvict_KeepsEarlierCause(t *testing.T) {
 	g.expect("a source, b source")
 	if marks := g.List(); marks[0].Cause != "cause" || marks[1].Cause != LostNote || marks[1].KeyChanged {
 		t.Errorf("got the marks %+v", marks)
+	}
+}
+
+func TestRecorder_Unverified(t *testing.T) {
+	g := newRig(t)
+	altered := Cause{Reason: Unverified, Tables: []schema.ID{tableID("a")}, Alters: true}
+	g.commit(altered)
+	g.expect("") // release 0.4 would count it
+
+	g.raft.level5 = true
+	g.commit(altered)
+	g.commit(OfAll(Unverified))
+	g.expect("a unverified, b unverified")
+	marks := g.stored()
+	if !marks[0].Altered || marks[1].Altered {
+		t.Errorf("only the mark of a follows DDL: %+v", marks)
+	}
+	if got := marks[0].FixCommand("shop"); got != "cdcd verify shop d.a" {
+		t.Errorf("command %q", got)
+	}
+	_, err := g.Clear(t.Context(), Selector{Reason: Unverified, Through: math.MaxUint64}, Dismissal)
+	g.check(err)
+	if g.Omitted(marks[0].Output) != 0 {
+		t.Error("the dismissal has accepted missing rows")
 	}
 }
