@@ -250,9 +250,6 @@ func (a *alteration) addDefinition(old string, def *ast.ColumnDef, at *ast.Colum
 		before := a.before.Columns[i]
 		c.Comment, c.EmptyComment = before.Comment, before.EmptyComment
 	}
-	if a.f.src.convert != nil {
-		a.f.convertColumn(&c, a.table) // CONVERT overrides the column's own character set
-	}
 	d := columnDefinition{old: old, column: c}
 	switch {
 	case at == nil:

@@ -3,6 +3,7 @@ package schema
 import (
 	"fmt"
 	"math"
+	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
 )
@@ -29,7 +30,7 @@ func (f *applier) buildColumn(def *ast.ColumnDef, table encoding) (Column, error
 	if c.Generated && !n.rowTime && f.tracker.flavor == FlavorMariaDB {
 		c.Nullable = true // MariaDB's generated columns are always nullable
 	}
-	if err = c.resolveEncoding(&n.charset, table); err == nil && n.rawLabels != nil {
+	if err = f.resolveColumnEncoding(&c, n, table); err == nil && n.rawLabels != nil {
 		err = f.decodeLabels(&c, n.rawLabels)
 	}
 	if err != nil {
@@ -80,6 +81,53 @@ func (c *Column) applyOption(o *ast.ColumnOption) error {
 		return fmt.Errorf("%w: unsupported attribute of column %s", ErrDDL, c.Name)
 	}
 	return nil
+}
+
+// resolveColumnEncoding sets the character set and collation of a column that the statement defines.
+//
+// CONVERT TO CHARACTER SET overrides the column's own clause, unless that names no character set,
+// as BINARY, COLLATE DEFAULT and COLLATE uca1400_ai_ci do. These then apply to the new one.
+func (f *applier) resolveColumnEncoding(c *Column, n *columnNote, table encoding) error {
+	written := &n.charset
+	if written.charset == "" && written.collation == "default" && f.tracker.hasContextualCollations() {
+		table.collation = ""
+	}
+	err := c.resolveEncoding(written, table)
+	if err == nil && f.src.convert != nil {
+		if written.charset == "" && strings.HasPrefix(written.collation, "uca1400_") {
+			table.collation = canonicalCollation(written.collation, table.charset)
+		}
+		f.convertColumn(c, table)
+	}
+	if n.binary && c.Type.isCharacter() && (f.src.convert == nil || f.keepsBinaryAttribute(n)) {
+		c.Collation = f.binaryCollation(c)
+	}
+	return err
+}
+
+// keepsBinaryAttribute reports whether a column's BINARY attribute survives CONVERT TO CHARACTER SET.
+// It does not if the server's parser merges it with another clause into one collation.
+func (f *applier) keepsBinaryAttribute(n *columnNote) bool {
+	switch {
+	case f.tracker.hasContextualCollations():
+		return n.charset.charset == "" && (n.charset.collation == "" || n.charset.collation == "default")
+	case f.tracker.flavor == FlavorMariaDB:
+		return true
+	case f.tracker.serverOlderThan(8, 0, 0):
+		return !n.charsetShorthand
+	}
+	return n.charset.charset == ""
+}
+
+// binaryCollation returns the collation that the BINARY attribute selects for c.
+func (f *applier) binaryCollation(c *Column) string {
+	switch {
+	case c.Charset == "binary":
+		return "binary"
+	case strings.HasSuffix(c.Collation, "_bin") && f.tracker.hasContextualCollations(): // such as utf8mb4_nopad_bin
+		return c.Collation
+	}
+	return c.Charset + "_bin"
 }
 
 // resolveEncoding sets the character set and collation from the column's clause or the table's

@@ -92,15 +92,8 @@ func (c *charsetClause) resolve(base, parent encoding) (encoding, error) {
 
 // applyCollation applies the clause's collation to e.
 func (c *charsetClause) applyCollation(e encoding) (encoding, error) {
-	switch {
-	case c.collation == "" || c.collation == "default":
+	if c.collation == "" || c.collation == "default" {
 		return e, nil
-	case c.collation == "bin" && e.charset == "binary":
-		return encoding{"binary", "binary"}, nil
-	case c.collation == "bin" && strings.Contains(e.collation, "_nopad_"): // only MariaDB has _nopad_ collations
-		return encoding{e.charset, e.charset + "_nopad_bin"}, nil
-	case c.collation == "bin":
-		return encoding{e.charset, e.charset + "_bin"}, nil
 	}
 	charset, err := charsetOf(c.collation, e.charset)
 	if err == nil && c.charset != "" && charset != e.charset {

@@ -7,6 +7,12 @@ func (t *Tracker) serverOlderThan(major, minor, patch int) bool {
 	return t.release != [3]int{} && slices.Compare(t.release[:], []int{major, minor, patch}) < 0
 }
 
+// hasContextualCollations reports whether the server resolves a column's BINARY and COLLATE DEFAULT
+// against the table's defaults. Source: MariaDB sql/lex_charset.h.
+func (t *Tracker) hasContextualCollations() bool {
+	return t.flavor == FlavorMariaDB && !t.serverOlderThan(10, 9, 0)
+}
+
 // PrintedCharset returns a character set's name as the server's SHOW CREATE TABLE prints it.
 // Older servers print utf8mb3 as utf8.
 func (t *Tracker) PrintedCharset(name string) string {

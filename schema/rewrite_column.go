@@ -14,7 +14,9 @@ type columnNote struct {
 	// default, SRID and visibility.
 	column  Column
 	charset charsetClause
-	literal []token // the tokens of the DEFAULT value
+	// binary is the attribute BINARY. charsetShorthand means that ASCII or UNICODE names the character set.
+	binary, charsetShorthand bool
+	literal                  []token // the tokens of the DEFAULT value
 	// rawLabels holds the indexes of the labels that are hexadecimal or bit literals. Their bytes
 	// are in the column's character set.
 	rawLabels []int
@@ -223,13 +225,13 @@ func (n *columnNote) readCharsetShorthand(tokens []token) int {
 	}
 	switch {
 	case startsWith(tokens, "ASCII"):
-		n.charset.charset = "latin1"
+		n.charset.charset, n.charsetShorthand = "latin1", true
 	case startsWith(tokens, "UNICODE"):
-		n.charset.charset = "ucs2"
+		n.charset.charset, n.charsetShorthand = "ucs2", true
 	case startsWith(tokens, "BYTE"):
 		n.charset.charset = "binary"
 	case startsWith(tokens, "BINARY"):
-		n.charset.collation = "bin"
+		n.binary = true
 	default:
 		return 0
 	}

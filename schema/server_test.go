@@ -32,6 +32,7 @@ func TestServers(t *testing.T) {
 			s := mysqltest.Start(t, v, mysqltest.Flags(flags...))
 			session := newSession(t, s)
 			session.compareCollations(t)
+			t.Run("column collations", session.compareColumnCollations)
 			follower := follow(t, s)
 			for _, h := range histories(t) {
 				if !strings.Contains(h.servers, lane(v)) {
@@ -244,6 +245,20 @@ func canonicalColumn(c schema.Column, maria bool) schema.Column {
 	return c
 }
 
+// newServerTracker returns an empty tracker for a server's flavor and release.
+func newServerTracker(t *testing.T, maria bool, version string) *schema.Tracker {
+	t.Helper()
+	flavor := schema.FlavorMySQL
+	if maria {
+		flavor = schema.FlavorMariaDB
+	}
+	var major, minor, patch int
+	if _, err := fmt.Sscanf(version, "%d.%d.%d", &major, &minor, &patch); err != nil {
+		t.Fatal(version, err)
+	}
+	return schema.New(schema.WithFlavor(flavor), schema.WithRelease(major, minor, patch))
+}
+
 // follower folds a server's binlog.
 type follower struct {
 	tracker *schema.Tracker
@@ -252,15 +267,7 @@ type follower struct {
 
 func follow(t *testing.T, s *mysqltest.Server) *follower {
 	t.Helper()
-	flavor := schema.FlavorMySQL
-	if s.Flavor == mysqltest.MariaDB {
-		flavor = schema.FlavorMariaDB
-	}
-	var major, minor, patch int
-	if _, err := fmt.Sscanf(s.Version, "%d.%d.%d", &major, &minor, &patch); err != nil {
-		t.Fatal(s.Version, err)
-	}
-	f := &follower{tracker: schema.New(schema.WithFlavor(flavor), schema.WithRelease(major, minor, patch))}
+	f := &follower{tracker: newServerTracker(t, s.Flavor == mysqltest.MariaDB, s.Version)}
 	in, err := binlog.Open(t.Context(), binlog.Config{
 		Flavor: event.Flavor(s.Flavor), Host: s.Host, Port: uint16(s.Port), User: "root", ServerID: 77,
 		Start:  event.Position{Flavor: event.Flavor(s.Flavor), File: "binlog.000001", Offset: 4},
