@@ -49,6 +49,9 @@ const (
 	maxDowntime = 24 * day
 )
 
+// markExpired is the effect of a downtime after which the marks of dropped tables may have expired.
+const markExpired = "mark-expired"
+
 // skipDays crashes cdcd, and starts it some days later. A running one would spend them on heartbeats.
 func skipDays(w *world, args arguments) {
 	d := min(time.Duration(args.number(0))*day, max(maxDowntime-virtual.Since(w.trace.began), 0))
@@ -57,6 +60,9 @@ func skipDays(w *world, args arguments) {
 	w.app.wait()
 	if virtual.Since(w.trace.began)+d > markLifetime && w.trace.occurred("action", "drop", "rename", "replace") && avoids(w, expiredMark) {
 		d = 0
+	}
+	if virtual.Since(w.trace.began)+d > markLifetime {
+		w.ledger.touch(markExpired, "")
 	}
 	virtual.Sleep(d)
 	w.cluster.startNode(w.ctx)

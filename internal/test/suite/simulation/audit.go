@@ -82,10 +82,17 @@ type topicAudit struct {
 	obligations  []obligation
 	marked       defect // the differences that may remain
 	removed      bool   // see finding.removed
+	doubted      bool   // see isDoubted
 }
 
 func newTopicAudit(w *world, topic, table string) topicAudit {
-	a := topicAudit{topic, table, w.ledger, w.ledger.listObligations(topic), markedDefects(w, topic), w.ledger.wasTouched(table, append(markRules()[mark.Removed].causes, "cascade"))}
+	a := topicAudit{
+		topic: topic, table: table, ledger: w.ledger, obligations: w.ledger.listObligations(topic), marked: markedDefects(w, topic),
+		removed: w.ledger.wasTouched(table, append(markRules()[mark.Removed].causes, "cascade")), doubted: isDoubted(w, topic),
+	}
+	if a.doubted && a.removed && w.ledger.wasTouched(table, []string{markExpired}) {
+		a.marked |= extra // the doubt replaces the expired mark
+	}
 	if w.trace.occurred("effect", lostPosition) && a.removed {
 		a.marked |= extra // a new connector knows nothing of the tables that no longer exist
 	}
@@ -110,7 +117,7 @@ func (a topicAudit) judge(id int64, c rowCheck) (sources []string, violations []
 		if f.overtaken != 0 && f.overtaken <= a.ledger.progress.lastBeforeStream() { // the change replaces the snapshot row
 			continue
 		}
-		f.table, f.topic, f.id, f.removed = a.table, a.topic, id, a.removed
+		f.table, f.topic, f.id, f.removed, f.doubted = a.table, a.topic, id, a.removed, a.doubted
 		source, isShown := a.ledger.explain(f)
 		if isShown {
 			sources = append(sources, source)

@@ -46,6 +46,7 @@ type finding struct {
 	last         stamp     // the later operation, if any, that committed or restored that change
 	removed      bool      // the table was truncated, dropped or renamed, or had a cascade
 	unmarked     bool      // the topic differs from its table, and no mark in raft admits that
+	doubted      bool      // see isDoubted
 	overtaken    stamp     // the change, if any, that was streamed before the missing row
 }
 
@@ -57,6 +58,8 @@ const (
 	byReport evidence = iota
 	// byMark requires a mark in raft if the topic finally differs from its table.
 	byMark
+	// byDoubt is like byMark, but also accepts an unverified topic. Damage that release 0.4 marks must not use it.
+	byDoubt
 	// byNothing applies if the operator has chosen the damage, or if cdcd cannot see it.
 	byNothing
 )
@@ -73,6 +76,8 @@ type damage struct {
 	source   string
 	defects  defect
 	evidence evidence // in an admission, byNothing means that no mark has to remain
+	// unverified is set in an admission that applies only to the declarations with byDoubt.
+	unverified bool
 	// These fields limit the set if they are not zero.
 	table, topic string
 	id           int64
@@ -103,14 +108,16 @@ func matches[T comparable](limit, v T) bool { return cmp.Or(limit, v) == v }
 // explain returns the source of the declaration that covers a finding, or "", and reports whether cdcd has
 // shown its evidence. An admission alone explains nothing.
 func explain(f finding, declared, admitted []damage) (source string, isShown bool) {
-	isReported := f.overtaken != 0 || slices.ContainsFunc(admitted, func(a damage) bool { return a.covers(f) })
-	isMarked := !f.unmarked || slices.ContainsFunc(admitted, func(a damage) bool { return a.evidence == byNothing && a.covers(f) })
 	for _, d := range declared {
 		if !d.covers(f) {
 			continue
 		}
 		source = d.source
-		if d.evidence == byNothing || (isMarked && (d.evidence == byMark || isReported)) {
+		admits := func(a damage) bool { return a.covers(f) && (!a.unverified || d.evidence == byDoubt) }
+		isReported := d.evidence != byReport || f.overtaken != 0 || slices.ContainsFunc(admitted, admits)
+		needsNoMark := slices.ContainsFunc(admitted, func(a damage) bool { return a.evidence == byNothing && admits(a) })
+		isMarked := !f.unmarked || needsNoMark || (f.doubted && d.evidence == byDoubt)
+		if d.evidence == byNothing || (isMarked && isReported) {
 			return source, true
 		}
 	}

@@ -41,3 +41,23 @@ func TestExplain(t *testing.T) {
 		}
 	}
 }
+
+func TestExplain_Unverified(t *testing.T) {
+	logged := []damage{{defects: extra, through: 5, evidence: byNothing, unverified: true}}
+	for name, tt := range map[string]struct {
+		owed          evidence
+		admitted      []damage
+		doubted, want bool
+	}{
+		"clean":                  {byDoubt, nil, false, false},
+		"unverified":             {byDoubt, nil, true, true},
+		"logged below level 5":   {byDoubt, logged, false, true},
+		"instead of a mark":      {byMark, logged, true, false},
+		"instead of any warning": {byReport, logged, true, false},
+	} {
+		declared := []damage{{defects: extra, through: 5, evidence: tt.owed}}
+		if _, got := explain(finding{defect: extra, stamp: 3, unmarked: true, doubted: tt.doubted}, declared, tt.admitted); got != tt.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}

@@ -26,6 +26,7 @@ func expectations() []action {
 		{name: "expect-read-once", args: []argument{anyTable()}, run: expectReadOnce},
 		{name: "expect-records", takesText: true, run: expectRecords},
 		{name: "expect-marks", takesText: true, run: expectMarks},
+		{name: "expect-unverified", takesText: true, run: expectUnverified},
 		{name: "expect-history", args: []argument{anyTable(), numberBelow(100)}, run: expectHistory},
 		{name: "expect-runs", args: []argument{anyTable(), numberBelow(100), numberBelow(100)}, run: expectRuns},
 		{name: "await-wait", takesText: true, run: awaitWait},

@@ -33,6 +33,8 @@ type ledger struct {
 	finalized   atomic.Int64 // the last operation before an upgrade to level 4 or higher
 	restored    atomic.Int64 // the last undo, after which files and offsets may repeat
 	storesMarks atomic.Bool  // the cluster has level 4 or higher
+	// storesUnverified is set if the cluster has level 5 or higher.
+	storesUnverified atomic.Bool
 
 	mu          sync.Mutex
 	touches     []touch
@@ -72,7 +74,7 @@ func (l *ledger) declare(d damage) {
 
 // admit records damage that cdcd has reported. Before finalize, the report is all that it can offer.
 func (l *ledger) admit(d damage) {
-	if !l.storesMarks.Load() {
+	if !l.storesMarks.Load() || (d.unverified && !l.storesUnverified.Load()) {
 		d.evidence = byNothing
 	}
 	l.record(&l.admitted, d)
@@ -80,6 +82,7 @@ func (l *ledger) admit(d damage) {
 
 // finalize requires a mark in raft for all later damage, even if a report has admitted it in advance.
 func (l *ledger) finalize() {
+	l.storesUnverified.Store(true)
 	if l.storesMarks.Swap(true) {
 		return
 	}
@@ -234,7 +237,7 @@ func (l *ledger) needsNoMark(topic string, cause damage) bool {
 	defer l.mu.Unlock()
 	return slices.ContainsFunc(l.admitted, func(a damage) bool {
 		isTopic := matches(a.table, cause.table) && matches(a.topic, topic)
-		return isTopic && a.evidence == byNothing && cause.operation <= a.began && a.defects&cause.defects != 0
+		return isTopic && a.evidence == byNothing && !a.unverified && cause.operation <= a.began && a.defects&cause.defects != 0
 	})
 }
 

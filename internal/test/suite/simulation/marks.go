@@ -19,6 +19,9 @@ import (
 // markedMessage is logged for each new mark. Before finalize, it is the only evidence.
 const markedMessage = "marked topics that may differ from their tables"
 
+// unverifiedMessage replaces markedMessage for [mark.Unverified]. Below level 5, it is the only evidence.
+const unverifiedMessage = "topics are unverified"
+
 // markRule describes the marks of one reason.
 type markRule struct {
 	defects defect // what the topic may have
@@ -42,6 +45,9 @@ func markRules() map[mark.Reason]markRule {
 		mark.Target:   {anyDefect, []string{"lose-topic", "switch-kafka", "lose-marker", lateWrite}},
 		mark.Cascade:  {missing | stale | extra, []string{"cascade", "hidden-alter", "reloaded", "swap"}}, // a swap may drop a foreign key that cdcd has not read
 		mark.Verify:   {0, []string{"poison", "lose-topic", "switch-kafka", "undo", "truncate", "alter-key", "stall", "renamed-column", "hiding-edited"}},
+		mark.Unverified: {0, append([]string{ // only damage that is declared with byDoubt may remain
+			"moved-column", "alter-key", "alter-values", "hidden-alter", "dropped-column", "renamed-column", "swap", "reloaded", "undo", markExpired,
+		}, renames...)},
 	}
 }
 
@@ -56,6 +62,9 @@ func topicOf(s settings, o mark.Output) string {
 // admissionOf returns the damage that a mark admits for the operations until now.
 func admissionOf(s settings, key mark.Key) damage {
 	e := damage{source: "mark " + string(key.Reason), defects: markRules()[key.Reason].defects, topic: topicOf(s, key.Output)}
+	if key.Reason == mark.Unverified {
+		e.defects, e.unverified = anyDefect, true
+	}
 	if key.Output.IsAll() {
 		e.through = untilNextStart
 	}
@@ -99,7 +108,7 @@ func (o *observer) explainsMark(s settings, key mark.Key) bool {
 	return false
 }
 
-// parseMarks returns the marks that a markedMessage names.
+// parseMarks returns the marks that a markedMessage or an unverifiedMessage names.
 func parseMarks(e entry) (keys []mark.Key) {
 	outputs, _ := e.fields["outputs"].([]any)
 	for _, output := range outputs {
@@ -137,6 +146,13 @@ func markedDefects(w *world, topic string) (defects defect) {
 	return defects
 }
 
+// isDoubted reports whether a topic is unverified, or has the mark in which a verification ends that state.
+func isDoubted(w *world, topic string) bool {
+	return slices.ContainsFunc(w.cluster.raft.marks(), func(m mark.Mark) bool {
+		return topicOf(w.cluster.settings, m.Output) == topic && (m.Reason == mark.Unverified || m.Reason == mark.Verify)
+	})
+}
+
 // dismissMarks accepts the defects that the marks of a running connector admit.
 func dismissMarks(w *world, _ arguments) {
 	recorder := w.cluster.owner().manager.Marks(connectorName)
@@ -168,9 +184,26 @@ const dismissedChange = "dismissed-change"
 func expectMarks(w *world, args arguments) {
 	var names []string
 	for _, m := range w.cluster.raft.marks() {
-		names = append(names, fmt.Sprint(m.Output, " ", m.Reason))
+		if m.Reason.IsDamage() {
+			names = append(names, fmt.Sprint(m.Output, " ", m.Reason))
+		}
 	}
-	if got := cmp.Or(strings.Join(names, ", "), "none"); got != args[0] {
-		w.trace.violate("expectation", "the marks are %s, want %s", got, args[0])
+	expectList(w, "the marks", names, args[0])
+}
+
+// expectUnverified compares the unverified outputs in raft, as in "shop.items, shop.orders" or "none".
+func expectUnverified(w *world, args arguments) {
+	var names []string
+	for _, m := range w.cluster.raft.marks() {
+		if !m.Reason.IsDamage() {
+			names = append(names, m.Output.String())
+		}
+	}
+	expectList(w, "the unverified outputs", names, args[0])
+}
+
+func expectList(w *world, subject string, names []string, want string) {
+	if got := cmp.Or(strings.Join(names, ", "), "none"); got != want {
+		w.trace.violate("expectation", "%s are %s, want %s", subject, got, want)
 	}
 }

@@ -79,7 +79,7 @@ func (o *observer) onLog(source string, e entry) {
 		o.ledger.forgetUndo()
 		o.trace.expire("effect", "hidden-undo")
 	}
-	if e.message == markedMessage {
+	if e.message == markedMessage || e.message == unverifiedMessage {
 		for _, key := range parseMarks(e) {
 			o.onMark(s, key, e.field("cause"))
 		}

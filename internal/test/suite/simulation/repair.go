@@ -81,7 +81,8 @@ func isRefused(w *world, r *verify.Result, topic string, marked defect) bool {
 }
 
 func repairMarked(w *world) {
-	if w.cluster.owner().manager.Marks(connectorName).Len() > 0 {
+	marks := w.cluster.owner().manager.Marks(connectorName).List()
+	if slices.ContainsFunc(marks, func(m mark.Mark) bool { return m.Reason.IsDamage() }) {
 		runVerify(w.operator, verify.Options{Marked: true})
 	}
 }

@@ -81,10 +81,11 @@ func awaitProgress(w *world, reached func(connector.Status) bool) bool {
 	return true
 }
 
-// auditSilence requires that cdcd has never stopped, or seen damage. Before finalize, a mark is only logged.
+// auditSilence requires that cdcd has never stopped, or suspected damage. Before finalize, a mark is only logged.
 func auditSilence(w *world) {
 	for _, sign := range []struct{ property, phrase string }{
-		{"stop", "connector failed"}, {"mark", markedMessage}, {"false alarm", "lacks its marker"}, {"false alarm", "repaired keys"},
+		{"stop", "connector failed"}, {"mark", markedMessage}, {"unverified", unverifiedMessage},
+		{"false alarm", "lacks its marker"}, {"false alarm", "repaired keys"},
 	} {
 		if line := w.trace.findLine(sign.phrase); line != "" {
 			w.trace.violate(sign.property, "%s", line)

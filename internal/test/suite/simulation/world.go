@@ -84,6 +84,7 @@ func openWorld(ctx context.Context, played scenario, start backend, t *trace, di
 	w := &world{ctx: ctx, scenario: played, trace: t, journal: &journal{tables: map[string]map[int64][]change{}}, network: newNetwork(s)}
 	w.ledger = &ledger{journal: w.journal, trace: w.trace}
 	w.ledger.storesMarks.Store(s.level() >= offsets.Level4)
+	w.ledger.storesUnverified.Store(s.level() >= offsets.Level5)
 	w.db = startDatabase(start, &w.network.Network, s, func(err error) { t.violate("unknown statement", "%v", err) })
 	w.ledger.progress = &progress{db: w.db, journal: w.journal}
 	w.app = startApplication(ctx, w.db, w.journal, t)
