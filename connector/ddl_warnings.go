@@ -198,6 +198,7 @@ func (w *warningTracker) report(findings []unlogged.Finding, d schema.DDL) {
 		}
 		table, operation := zap.Stringer("table", f.Table), zap.String("operation", f.Operation)
 		switch {
+		case !f.IsDamage(): // the recorder has logged it
 		case f.From != schema.ID{}:
 			w.warnRenamed(f, position)
 		case !f.Adds && !f.Removes:

@@ -72,6 +72,9 @@ func (r registryPrinter) withSchemaType(kind string, same func(local, registered
 	return r
 }
 
+// KeepsNulls reports whether the printer is Avro's, and never replaces NULL with a default.
+func (r registryPrinter) KeepsNulls() bool { return r.KeepNulls }
+
 // confluentAvro parses the options of Confluent's AvroConverter.
 func (p *parser) confluentAvro(name, prefix string) registryPrinter {
 	r, docs := p.parseConfluentOptions(name, prefix), prefix+"discard.type.doc.default"

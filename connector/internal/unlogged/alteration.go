@@ -38,7 +38,7 @@ func (a *alteration) differs(i, j int) bool {
 	case a.findSource(i) != j:
 		return true
 	case j < 0:
-		return !c.Nullable || c.Generated || c.AutoIncrement || c.Default.Kind != schema.DefaultNone && c.Default.Kind != schema.DefaultNull
+		return !c.Nullable || c.Generated || c.AutoIncrement || hasDefault(c)
 	case c.Generated && (a.origins.of(c.Name).Redefined || a.changesInputs()): // definitions lack the expression
 		return true
 	}

@@ -1,6 +1,7 @@
 package unlogged
 
 import (
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -27,9 +28,14 @@ type Finding struct {
 	KeepsTopic bool
 }
 
+// IsDamage is false if the finding only leaves outputs unverified.
+func (f Finding) IsDamage() bool { return f.Causes[0].Reason.IsDamage() }
+
 // String describes the cause.
 func (f Finding) String() string {
 	switch {
+	case !f.IsDamage():
+		return "cdcd cannot prove that " + f.Operation + " kept the existing rows and values"
 	case f.From != schema.ID{}:
 		return "the table was renamed from " + f.From.String() + ", and its existing rows were not published"
 	case f.Operation == renameTable && f.Adds:
@@ -90,57 +96,73 @@ type statement struct {
 	ddl      schema.DDL
 	before   map[schema.ID]*schema.Table // the existing subjects; nil for an unknown definition
 	origins  origins
-	parsed   bool // origins is valid
-	ignores  bool // it is ALTER IGNORE TABLE
+	parsed   bool     // origins is valid
+	ignores  bool     // it is ALTER IGNORE TABLE
+	clauses  []string // see [schema.Tracker.Clauses]
+	rows     []schema.UnloggedChange
+	renames  []schema.Rename // those of tables, without intermediate names
 	findings []Finding
 }
 
 // Follow calls apply, which applies a statement to the tracker, and adds the statement's findings.
 func (d *Detector) Follow(ddl schema.DDL, apply func(schema.DDL) ([]schema.Change, error)) ([]schema.Change, []Finding, error) {
 	t := d.cfg.Tracker
-	s := &statement{Detector: d, ddl: ddl, before: map[schema.ID]*schema.Table{}}
+	s := &statement{Detector: d, ddl: ddl, before: map[schema.ID]*schema.Table{}, rows: t.UnloggedChanges(ddl)}
 	subjects, _ := t.Subjects(ddl)
-	unknown, rows := t.Unread(), t.UnloggedChanges(ddl)
-	for _, id := range subjects {
+	var altered []schema.ID
+	altered, s.clauses = t.Clauses(ddl)
+	unknown := t.Unread()
+	for _, id := range slices.Concat(subjects, altered) {
 		if table := t.Table(id); table != nil || unknown[id] != "" {
 			s.before[id] = table
 		}
 	}
 	s.origins, s.parsed = t.ColumnOrigins(ddl)
+	s.ignores = slices.ContainsFunc(s.rows, func(ch schema.UnloggedChange) bool { return ch.Operation == alterIgnore })
 	changed, err := apply(ddl)
 	if err != nil {
 		return changed, nil, err
 	}
-	for _, ch := range rows {
-		if ch.Operation == alterIgnore {
-			s.ignores = true
-		} else {
+	renames := hide.CollapseRenames(t.Renames(ddl))
+	s.renames = slices.DeleteFunc(slices.Clone(renames), func(r schema.Rename) bool { return s.isView(r.From) })
+	var subject schema.ID // a table that keeps its name
+	if len(renames) == 0 && len(subjects) > 0 {
+		subject = subjects[0]
+	}
+	s.findDamage(subject)
+	s.findDoubts()
+	s.alterShadow(subject)
+	s.remember(changed)
+	return changed, s.findings, nil
+}
+
+// findDamage adds the findings that set marks.
+func (s *statement) findDamage(subject schema.ID) {
+	for _, ch := range s.rows {
+		if ch.Operation != alterIgnore {
 			s.addRows(ch)
 		}
 	}
-	renames := hide.CollapseRenames(t.Renames(ddl))
-	s.checkRenames(renames)
-	if len(renames) == 0 && len(subjects) > 0 && altersTable.MatchString(schema.Describe(ddl, t.Flavor())) {
-		s.checkAltered(subjects[0], len(rows) > 0 && !s.ignores)
+	s.checkRenames()
+	if altersTable.MatchString(schema.Describe(s.ddl, s.cfg.Tracker.Flavor())) {
+		s.checkAltered(subject, len(s.rows) > 0 && !s.ignores)
 	}
-	if len(renames) == 0 && len(subjects) > 0 {
-		s.alterShadow(subjects[0])
-	}
-	s.remember(changed, rows)
-	return changed, s.findings, nil
 }
 
 // Compare returns the findings for a definition that replaces another one without a statement.
 func (d *Detector) Compare(before, after *schema.Table) []Finding {
 	s := &statement{Detector: d}
-	s.addValues("DDL outside the binlog", after.ID, s.newAlteration(before, after), nil)
+	const operation = "DDL outside the binlog"
+	s.addValues(operation, after.ID, s.newAlteration(before, after), nil)
+	s.addDoubt(operation, after.ID, func(mark.Output) bool { return reflect.DeepEqual(before.Columns, after.Columns) })
 	return s.findings
 }
 
 const (
-	alterTable  = "ALTER TABLE"
-	alterIgnore = "ALTER IGNORE TABLE"
-	renameTable = "RENAME TABLE"
+	alterTable   = "ALTER TABLE"
+	alterIgnore  = "ALTER IGNORE TABLE"
+	renameTable  = "RENAME TABLE"
+	onlineChange = "an online schema change"
 )
 
 var (
@@ -156,7 +178,7 @@ func CreatesTable(d schema.DDL, flavor schema.Flavor) bool {
 }
 
 // remember updates the Detector after the statement.
-func (s *statement) remember(changed []schema.Change, rows []schema.UnloggedChange) {
+func (s *statement) remember(changed []schema.Change) {
 	for _, ch := range changed {
 		switch ch.Kind {
 		case schema.Created:
@@ -171,7 +193,7 @@ func (s *statement) remember(changed []schema.Change, rows []schema.UnloggedChan
 		case schema.Altered, schema.Truncated, schema.DatabaseChanged, schema.SequenceChanged:
 		}
 	}
-	for _, ch := range rows {
+	for _, ch := range s.rows {
 		if ch.Adds {
 			s.NoteRows(ch.Table)
 		}
@@ -199,19 +221,26 @@ func (s *statement) add(f Finding) {
 func (s *statement) addRows(ch schema.UnloggedChange) {
 	f := Finding{UnloggedChange: ch}
 	if ch.Removes {
-		truncates := ch.Operation == "TRUNCATE TABLE" && s.ddl.Doubt == ""
-		f.Causes = s.findCause(mark.Removed, ch.Table, func(o mark.Output) bool {
-			t := s.before[ch.Table]
-			return o.Contract == "" && truncates && t != nil && s.cfg.Records.PublishesTruncate(t)
-		})
+		f.Causes = s.findCause(mark.Removed, ch.Table, s.publishesTruncate)
 		for i := range f.Causes {
-			f.Causes[i].Truncates = truncates
+			f.Causes[i].Truncates = s.truncates()
 		}
 	}
 	if ch.Adds {
 		f.Causes = append(f.Causes, s.findCause(mark.Incomplete, ch.Table, nil)...)
 	}
 	s.add(f)
+}
+
+// truncates reports whether the statement has certainly emptied a base table.
+func (s *statement) truncates() bool {
+	return len(s.rows) > 0 && s.rows[0].Operation == "TRUNCATE TABLE" && s.ddl.Doubt == ""
+}
+
+// publishesTruncate reports whether an output gets a record for the statement's removal of all rows.
+func (s *statement) publishesTruncate(o mark.Output) bool {
+	t := s.before[o.Table]
+	return o.Contract == "" && s.truncates() && t != nil && s.cfg.Records.PublishesTruncate(t)
 }
 
 // newAlteration returns nil if a definition is unknown.

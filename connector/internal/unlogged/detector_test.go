@@ -3,6 +3,7 @@ package unlogged
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -20,8 +21,15 @@ import (
 
 const strictMode = 1 << 21
 
-// detect applies setup to a tracker, and describes the causes that the other statements have.
+// detect is like detectAll, but omits the outputs that are only unverified.
 func detect(t *testing.T, flavor schema.Flavor, mode uint64, setup, statements string, properties ...string) string {
+	t.Helper()
+	all := strings.Fields(detectAll(t, flavor, mode, setup, statements, properties...))
+	return strings.Join(slices.DeleteFunc(all, func(s string) bool { return strings.HasSuffix(s, ":unverified") }), " ")
+}
+
+// detectAll applies setup to a tracker, and describes the causes that the other statements have.
+func detectAll(t *testing.T, flavor schema.Flavor, mode uint64, setup, statements string, properties ...string) string {
 	t.Helper()
 	cfg, _, err := config.Parse("shop", configtest.Shop(properties...))
 	if err != nil {

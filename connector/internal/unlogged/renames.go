@@ -8,16 +8,18 @@ import (
 	"cdcd/schema"
 )
 
-func (s *statement) checkRenames(renames []schema.Rename) {
-	renames = slices.DeleteFunc(slices.Clone(renames), func(r schema.Rename) bool { return s.isView(r.From) })
-	for _, r := range renames {
-		follows := func(o mark.Output) bool {
-			_, source := s.findContract(o)
-			return source != nil && source.Matches(r.From) && source.Matches(r.To)
-		}
+// follows reports whether an output is a contract that lists both names of a renamed table.
+func (s *statement) follows(o mark.Output, r schema.Rename) bool {
+	_, source := s.findContract(o)
+	return source != nil && source.Matches(r.From) && source.Matches(r.To)
+}
+
+func (s *statement) checkRenames() {
+	for _, r := range s.renames {
+		follows := func(o mark.Output) bool { return s.follows(o, r) }
 		_, known := s.before[r.From]
 		published := known || !s.cfg.Marks.IsUnknown(r.From)
-		if published && !slices.ContainsFunc(renames, func(o schema.Rename) bool { return o.To == r.From }) {
+		if published && !slices.ContainsFunc(s.renames, func(o schema.Rename) bool { return o.To == r.From }) {
 			s.add(Finding{
 				UnloggedChange: schema.UnloggedChange{Table: r.From, Operation: renameTable, Removes: true},
 				Causes:         s.findCause(mark.Removed, r.From, follows),

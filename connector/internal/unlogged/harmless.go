@@ -1,0 +1,170 @@
+package unlogged
+
+import (
+	"reflect"
+	"slices"
+
+	"cdcd/internal/mark"
+	"cdcd/schema"
+)
+
+// This file lists the DDL that is harmless. It does not depend on the search for damage, which only
+// decides whether an output is marked instead of unverified.
+
+// method describes how a server applies a clause.
+type method uint8
+
+const (
+	unlisted method = iota
+	inPlace         // InnoDB does not copy the rows
+	mayCopy
+	copies
+	forbidsCopy
+)
+
+// findMethod returns unlisted unless a clause keeps all rows, and the definitions show all its effects on
+// their values. The names are those of [schema.Tracker.Clauses].
+func findMethod(clause string) method {
+	switch clause {
+	case "ADD INDEX", "DROP INDEX", "RENAME INDEX", "ALTER INDEX", "DISABLE", "ENABLE", // an index stores no values of its own
+		"COMMENT", "AUTO_INCREMENT", "CHARSET", "COLLATE", "ALTER COLUMN", // they affect only later rows and columns
+		"ADD PARTITION", "REORGANIZE PARTITION", "ANALYZE PARTITION", // the server refuses ranges that omit a row
+		"RENAME TABLE", "LOCK", "ALGORITHM DEFAULT":
+		return inPlace
+	case "ADD UNIQUE", "ADD FOREIGN", "ADD CHECK", "ADD CONSTRAINT", // without IGNORE, a violation fails the statement
+		"DROP FOREIGN", "DROP CHECK", "DROP CONSTRAINT",
+		"ADD COLUMN", "DROP COLUMN", "MODIFY COLUMN", "CHANGE COLUMN", // see keepsColumn
+		"FORCE", "OPTIMIZE", "ENGINE", "ROW_FORMAT", // see keepsRows
+		"SET STATEMENT": // it can set alter_algorithm
+		return mayCopy
+	case "ALGORITHM COPY":
+		return copies
+	case "ALGORITHM INSTANT", "ALGORITHM NOCOPY", "ALGORITHM INPLACE":
+		return forbidsCopy
+	}
+	return unlisted
+}
+
+// keepsRows reports whether the clauses are listed, and leave the stored rows as the definitions suggest.
+func (a *alteration) keepsRows(clauses []string) bool {
+	has := func(m method) bool {
+		return slices.ContainsFunc(clauses, func(clause string) bool { return findMethod(clause) == m })
+	}
+	hasColumn := func(matches func(schema.Column) bool) bool { return slices.ContainsFunc(a.after.Columns, matches) }
+	isCopied := has(copies) || (!has(forbidsCopy) && (has(mayCopy) || a.after.Engine != "" || !slices.Equal(a.before.Key, a.after.Key)))
+	switch {
+	case has(unlisted), a.before.Engine != a.after.Engine:
+		return false
+	case hasColumn(func(c schema.Column) bool { return c.Generated }):
+		// A copy computes them with the session's settings. Definitions lack the expressions and their inputs.
+		return !isCopied && !slices.Contains(clauses, "MODIFY COLUMN") && !slices.Contains(clauses, "CHANGE COLUMN")
+	case hasColumn(func(c schema.Column) bool { return c.Type == schema.TypeDate || c.Type == schema.TypeDatetime }):
+		return !isCopied || a.strict // otherwise a copy replaces invalid dates
+	}
+	return true
+}
+
+// keepsColumn reports whether the column with a name, which either definition may lack, keeps its values.
+// hasNulls is false if records can have a column's default instead of NULL.
+func (a *alteration) keepsColumn(name string, hasNulls bool) bool {
+	i, j := a.after.Column(name), a.before.Column(name)
+	switch {
+	case i < 0: // old records only have an additional field
+		return true
+	case a.findSource(i) != j:
+		return false
+	case j < 0: // a missing field reads as NULL
+		c := &a.after.Columns[i]
+		return c.Nullable && !c.Generated && !c.AutoIncrement && !hasDefault(c)
+	}
+	from, to := a.before.Columns[j], a.after.Columns[i]
+	// Even with hasNulls, a default can replace the zero date.
+	isTemporal := to.Type == schema.TypeDate || to.Type == schema.TypeDatetime || to.Type == schema.TypeTimestamp
+	if (!isTemporal && (hasNulls || !to.Nullable)) || (!hasDefault(&from) && !hasDefault(&to)) {
+		to.Default = from.Default
+	}
+	if a.strict && len(to.Members) > len(from.Members) { // strict mode rejects an appended label that equals an old one
+		to.Members = to.Members[:len(from.Members)]
+	}
+	if sameCollation(&from, &to) {
+		to.Collation = from.Collation
+	}
+	if to.Type >= schema.TypeSmallInt && to.Type <= schema.TypeBigInt { // only some servers print the display width
+		to.Length = from.Length
+	}
+	to.Comment, to.EmptyComment, to.OnUpdate, to.TypeText = from.Comment, from.EmptyComment, from.OnUpdate, from.TypeText
+	return reflect.DeepEqual(from, to)
+}
+
+func hasDefault(c *schema.Column) bool {
+	return c.Default.Kind != schema.DefaultNone && c.Default.Kind != schema.DefaultNull
+}
+
+// kept states what an alteration provably leaves unchanged in an output.
+type kept uint8
+
+const (
+	keptNothing kept = iota
+	keptKeys         // each row still exists, and has its key
+	keptAll
+)
+
+// findKept applies the list to the rows of an output. a may be nil.
+func (s *statement) findKept(a *alteration, o mark.Output) kept {
+	if a == nil || !s.parsed || len(s.clauses) == 0 || !a.keepsRows(s.clauses) {
+		return keptNothing
+	}
+	hasNulls := keepsNulls(&s.cfg.Connector.Format)
+	isChanged := func(name string) bool { return !a.keepsColumn(name, hasNulls) }
+	// A key, a filter or a contract's field also changes if its column is added or dropped.
+	isReplaced := func(name string) bool {
+		return !a.keepsColumn(name, hasNulls) || (a.before.Column(name) < 0) != (a.after.Column(name) < 0)
+	}
+	var keys, values []string
+	if c, source := s.findContract(o); c != nil {
+		for _, f := range source.Fields {
+			if slices.Contains(c.Key, f.Name) || source.Where.Reads(f.Name) {
+				keys = append(keys, f.From...)
+			}
+			values = append(values, f.From...)
+		}
+		isChanged = isReplaced
+	} else {
+		key, reencoded := s.cfg.Records.CompareKeys(a.before, a.after)
+		if reencoded {
+			return keptNothing
+		}
+		for _, i := range key {
+			keys = append(keys, a.after.Columns[i].Name)
+		}
+		values = s.listPublished(a, o.Table)
+		if s.cfg.Connector.Format.Transforms.DropsRows() {
+			keys = append(keys, values...)
+		}
+	}
+	switch {
+	case slices.ContainsFunc(keys, isReplaced):
+		return keptNothing
+	case slices.ContainsFunc(values, isChanged):
+		return keptKeys
+	case o.Contract == "" && s.reusesName(a, o.Table):
+		return keptKeys
+	}
+	return keptAll
+}
+
+// listPublished returns the columns of both definitions that a change topic includes.
+func (s *statement) listPublished(a *alteration, id schema.ID) (names []string) {
+	for _, c := range slices.Concat(a.before.Columns, a.after.Columns) {
+		if s.cfg.Connector.Filter.Column(id, c.Name) {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
+// reusesName reports whether old records may have values for an added column.
+func (s *statement) reusesName(a *alteration, id schema.ID) bool {
+	former := s.noteFormerColumns(id, a)
+	return slices.ContainsFunc(s.listPublished(a, id), func(name string) bool { return a.before.Column(name) < 0 && former.precedes(a.before, name) })
+}
