@@ -234,6 +234,7 @@ func TestLedger(t *testing.T) {
 
 		rename  = "ALTER TABLE c RENAME COLUMN ssn TO x"
 		swap    = "ALTER TABLE c CHANGE ssn name TEXT, CHANGE name ssn TEXT"
+		shift   = "ALTER TABLE c CHANGE name ssn TEXT, CHANGE ssn x TEXT"
 		helper  = "CREATE TABLE _c_new (id INT PRIMARY KEY, name TEXT, ssn TEXT)"
 		like    = "CREATE TABLE _c_new LIKE c"
 		cutOver = "RENAME TABLE c TO _c_old, _c_new TO c"
@@ -311,6 +312,11 @@ func TestLedger(t *testing.T) {
 		{"lost swap", exclude, []string{"unread " + swap, "load !! s.c.name may hold"}, 0, ""},
 		{"lost and replaced", exclude, []string{"unread " + rename + ", ADD ssn TEXT", "load !! s.c.x may hold"}, 0, ""},
 		{"two lost for one", exclude + `,s\.c\.(name|x)`, []string{"unread ALTER TABLE c DROP name, CHANGE ssn x TEXT", "load !! s.c.ssn no longer exists"}, 0, ""},
+		{"lost to displaced name", exclude + `,s\.c\.(name|x)`, []string{"unread " + shift, "load => c()"}, 0, ""},
+		{"lost to weaker displaced name", `column.exclude.list=s\.c\.(name|x); column.truncate.to.9.chars=s\.c\.ssn`, []string{"unread " + shift, "load !! s.c.name no longer exists"}, 0, ""},
+		{"lost beside displaced name", exclude + `,s\.c\.(name|x)`, []string{
+			"ALTER TABLE c ADD note TEXT", "unread ALTER TABLE c DROP note, CHANGE name note TEXT, CHANGE ssn x TEXT, ADD ssn TEXT", "load !! no longer exists",
+		}, 0, ""},
 		{"lost with two rules", exclude + `,s\.c\.(a|y); ` + script + "value.after.ssn != 'a'", []string{
 			"unread " + rename + ", ADD a INT", "load !! Make column.exclude.list and transforms.h cover",
 		}, 0, ""},

@@ -74,10 +74,12 @@ func (l *Ledger) findPrevious(id schema.ID) *schema.Table {
 }
 
 // findSuspects returns the protected columns of a definition that its successor lacks, or has displaced.
-func (l *Ledger) findSuspects(before, after *schema.Table) (suspects []suspect) {
+// The displaced ones come first, because each has only one candidate.
+func (l *Ledger) findSuspects(before, after *schema.Table) []suspect {
 	if after == nil || haveSameNames(before, after) {
 		return nil
 	}
+	var displaced, missing []suspect
 	added := listAdded(before, after)
 	for _, x := range partsOf(before)[1:] {
 		s, column := suspect{source: x, origins: l.listOrigins(x)}, x.name().Column
@@ -86,15 +88,22 @@ func (l *Ledger) findSuspects(before, after *schema.Table) (suspects []suspect) 
 		case !hasExactly(after, column):
 			s.candidates = added
 			if len(added) > 0 || !l.isOnlyOmitted(x) {
-				suspects = append(suspects, s)
+				missing = append(missing, s)
 			}
 		case x.index >= len(after.Columns) || inPlace.name().Column == column || !haveSameType(before.Columns[x.index], after.Columns[x.index]):
 		case (slices.Contains(added, inPlace) && l.isNamed(x)) || (before.Column(inPlace.name().Column) == after.Column(column) && l.evaluate(x).hidesColumn()):
 			s.candidates = []part{inPlace}
-			suspects = append(suspects, s)
+			displaced = append(displaced, s)
 		}
 	}
-	return suspects
+	for i, s := range missing { // a missing column may have kept its position, and taken a displaced column's name
+		x := s.source
+		if slices.ContainsFunc(displaced, func(d suspect) bool { return after.Column(d.source.name().Column) == x.index }) &&
+			haveSameType(before.Columns[x.index], after.Columns[x.index]) {
+			missing[i].candidates = append(slices.Clone(added), part{after, x.index})
+		}
+	}
+	return append(displaced, missing...)
 }
 
 // unlistedName stands for any name that a configuration does not mention.
