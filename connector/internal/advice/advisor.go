@@ -55,7 +55,7 @@ func (a *Advisor) CheckServer(ctx context.Context, info source.ServerInfo, track
 		}
 	}
 	a.updateGapStatus()
-	for _, f := range slices.Concat(ExamineKeys(ctx, *a.Config, tracker.Tables()), contractcheck.Warnings(a.Config, info, tracker)) {
+	for _, f := range slices.Concat(ExamineKeys(ctx, *a.Config, tracker.Tables()), ExamineEngines(ctx, a.Config, tracker.Tables()), contractcheck.Warnings(a.Config, info, tracker)) {
 		a.warnOnce(f)
 	}
 }
