@@ -81,7 +81,7 @@ func TestInit_Files(t *testing.T) {
 		t.Errorf("got %+v, want two topics, their size, and a warning about shop.log", r)
 	}
 	wantGenerated(t, r, "connector.class", "io.debezium.connector.mariadb.MariaDbConnector", "database.password", initPassword, "table.include.list", `shop\..*`,
-		"cdcd.repair.mode", "", "decimal.handling.mode", "precise")
+		"cdcd.repair.mode", "", "cdcd.verify.interval.ms", "", "decimal.handling.mode", "precise")
 	for _, path := range r.Files[:2] {
 		if info, err := os.Stat(path); err != nil || info.Mode() != 0o600 {
 			t.Errorf("%s is not private: %v", path, err)
@@ -103,7 +103,8 @@ func TestInit_Files(t *testing.T) {
 	}))
 	defer registry.Close()
 	r = runInit(t, "", in(dir, "no", "--tables=shop_test", "--registry=http://u:"+initPassword+"@"+registry.Listener.Addr().String())...)
-	wantGenerated(t, r, "value.converter", "io.confluent.connect.avro.AvroConverter", "field.name.adjustment.mode", "avro_unicode", "key.converter.basic.auth.user.info", "u:"+initPassword)
+	wantGenerated(t, r, "value.converter", "io.confluent.connect.avro.AvroConverter", "field.name.adjustment.mode", "avro_unicode", "key.converter.basic.auth.user.info", "u:"+initPassword,
+		"cdcd.verify.interval.ms", "604800000")
 	if filepath.Base(r.Files[2]) != "no.json" || r.Topics[0] == r.Topics[1] {
 		t.Errorf("got %+v, want a JSON file and distinct topics", r)
 	}
