@@ -3,6 +3,7 @@ package scope
 import (
 	"cmp"
 	"errors"
+	"reflect"
 	"slices"
 	"sync"
 
@@ -37,6 +38,16 @@ func (s *Scope) Traits(t *schema.Table, o mark.Output) mark.Traits {
 		}
 		return traits
 	})
+}
+
+// ListReencoded returns the columns or fields whose unit, scale or JSON type differs between two
+// definitions, if the output's records have no schema.
+func (s *Scope) ListReencoded(before, after *schema.Table, o mark.Output) []string {
+	analyzer, err := s.analyzer()
+	if err != nil || reflect.DeepEqual(before.Columns, after.Columns) {
+		return nil // the connector reports the error
+	}
+	return analyzer.ListReencoded(before, after, cmp.Or(o.Contract, event.ChangeTopicOnly))
 }
 
 // explainRefusal prefers the reasons that also restrict snapshots.

@@ -39,13 +39,13 @@ func (c *Comparer) readAsVersion(ctx context.Context, old version, r *topic.Reco
 	return old.reader.read(ctx, r.Value, c.headers) == nil && old.reader.hasExactFields()
 }
 
-// explainByAlter returns the most favorable verdict of the versions that can have written r, and got
-// as that version reads it.
-func (c *Comparer) explainByAlter(ctx context.Context, want, got *cell, r *topic.Record) (verdict, *cell) {
-	best, written := Different, got
+// explainByAlter returns the most favorable verdict of the versions that can have written r. No version
+// excuses an encoding that consumers misread.
+func (c *Comparer) explainByAlter(ctx context.Context, want, got *cell, r *topic.Record) verdict {
+	best := Different
 	retyped := want.written.Differs(got.written) || haveOtherKinds(want, got)
 	fitsNewer := c.topicValue.hasExactFields() // a version that does not explain the difference
-	wasAbsent, knownChange := false, false
+	wasAbsent, knownChange, reencoded := false, false, false
 	for _, old := range c.versions() {
 		if old.reader.selection.members[want.fieldID] == nil {
 			wasAbsent = true
@@ -66,15 +66,22 @@ func (c *Comparer) explainByAlter(ctx context.Context, want, got *cell, r *topic
 		if outcome == Unknown && (retyped || !fitsNewer) {
 			outcome = Outdated
 		}
-		if outcome < best || !fitsNewer {
-			written = was
+		if outcome != Different && was.field.encoding != want.field.encoding && was.value.Kind != decode.Null {
+			outcome, reencoded = Different, true
 		}
 		best, fitsNewer = min(best, outcome), true
 	}
-	if retyped && !knownChange {
+	switch {
+	case !retyped || knownChange:
+	case want.field.encoding.isSchemaless() && haveOtherKinds(want, got):
+		reencoded = true
+	default:
 		best = min(best, checkUnrecordedChange(want, got))
 	}
-	return verdict{best, [...]string{Outdated: reasonModified, Unknown: reasonMaybeModified, Different: ""}[best]}, written
+	if best == Different && reencoded {
+		return verdict{Different, reasonEncoding}
+	}
+	return verdict{best, [...]string{Outdated: reasonModified, Unknown: reasonMaybeModified, Different: ""}[best]}
 }
 
 // hasOtherLogicalType reports whether a record's schema contradicts the definition of a field.

@@ -76,7 +76,7 @@ func (c *Comparer) Compare(ctx context.Context, readings []Expected, r *topic.Re
 		case c.matchesAny(readings, want, got), c.isSameValue(want, got):
 			continue
 		default:
-			v, got = c.explain(ctx, want, got, r)
+			v = c.explain(ctx, want, got, r)
 		}
 		result.add(v, Difference{c.valueColumnName(want), formatCell(want), c.formatPublished(want, got)})
 	}
@@ -172,22 +172,21 @@ var zerosOfFraction = regexp.MustCompile(`(\.\d*[1-9])0*(Z?)$|\.0+(Z?)$`)
 
 func trimFraction(text []byte) []byte { return zerosOfFraction.ReplaceAll(text, []byte("$1$2$3")) }
 
-// explain classifies a field whose values differ. It also returns the record's value as the table
-// version that has probably written it reads it, because a DECIMAL without a schema has no scale.
-func (c *Comparer) explain(ctx context.Context, want, got *cell, r *topic.Record) (verdict, *cell) {
+// explain classifies a field whose values differ.
+func (c *Comparer) explain(ctx context.Context, want, got *cell, r *topic.Record) verdict {
 	f := want.field
 	switch {
 	case f == nil:
-		return verdict{outcome: Different}, got
+		return verdict{outcome: Different}
 	case c.isUnavailable(c.output.Table, got):
-		return verdict{Unknown, "the row image lacked a column, so the record has a placeholder"}, got
+		return verdict{c.placeholders, "the row image lacked a column, so the record has a placeholder"}
 	case c.output.current.shortens && (isPrefix(got.value, want.value) || isPrefix(want.value, got.value)):
-		return verdict{Unknown, "EnforceRecordSize may have shortened a value"}, got
+		return verdict{Unknown, "EnforceRecordSize may have shortened a value"}
 	case c.mayBeOverridden():
-		return verdict{Unknown, "snapshot.select.statement.overrides may have changed a value"}, got
+		return verdict{Unknown, "snapshot.select.statement.overrides may have changed a value"}
 	case got.value.Kind == decode.Null && c.topicValue.decoder.OmitsNulls():
 		if v, ok := c.explainOmittedField(want); ok {
-			return v, got
+			return v
 		}
 	}
 	return c.explainByAlter(ctx, want, got, r)

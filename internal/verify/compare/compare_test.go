@@ -3,6 +3,7 @@ package compare
 import (
 	"fmt"
 	"math"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -20,30 +21,33 @@ func TestCompare_Modify(t *testing.T) {
 	for _, c := range []struct {
 		from, to                  string
 		old, converted, unrelated any
-		needsHistory              bool
+		needsHistory, reencodes   bool
 	}{
-		{"DECIMAL(9,3)", "DECIMAL(9,1)", decimal(1260), decimal(13), decimal(20), false},
-		{"DATETIME", "DATETIME(6)", day(1), day(1), day(2), false},
-		{"DATE", "DATETIME", day(1), day(1), day(2), false},
-		{"INT", "VARCHAR(9)", 5, "5", "6", false},
-		{"VARCHAR(9)", "INT", "05", 5, 6, false},
-		{"VARCHAR(9)", "VARBINARY(9)", "abcd", "abcd", "x", false},
-		{"VARCHAR(9)", "VARCHAR(2)", "abc", "ab", "a", true},
-		{"DOUBLE", "INT", 1.6, 2, 3, false},
-		{"INT DEFAULT 1", "INT DEFAULT 2", nil, nil, 3, false},
-		{"INT", "INT NOT NULL", nil, 0, 3, false},
+		{"DECIMAL(9,3)", "DECIMAL(9,1)", decimal(1260), decimal(13), decimal(20), false, true},
+		{"DATETIME", "DATETIME(6)", day(1), day(1), day(2), false, true},
+		{"DATE", "DATETIME", day(1), day(1), day(2), false, true},
+		{"INT", "VARCHAR(9)", 5, "5", "6", false, true},
+		{"VARCHAR(9)", "INT", "05", 5, 6, false, true},
+		{"VARCHAR(9)", "VARBINARY(9)", "abcd", "abcd", "x", false, true},
+		{"VARCHAR(9)", "VARCHAR(2)", "abc", "ab", "a", true, false},
+		{"DOUBLE", "INT", 1.6, 2, 3, false, true},
+		{"INT DEFAULT 1", "INT DEFAULT 2", nil, nil, 3, false, false},
+		{"INT", "INT NOT NULL", nil, 0, 3, false, false},
 	} {
 		for name, converter := range map[string]string{"json": "", "schemas": withSchemas, "avro": avro} {
 			t.Run(name+"/"+c.from+" to "+c.to, func(t *testing.T) {
 				f := newFixture(t, converter, "CREATE TABLE t (id INT PRIMARY KEY, v "+c.from+", n INT)")
 				before := f.write("t", event.Create, 1, c.old, 1)[0]
 				f.apply("ALTER TABLE t MODIFY v " + c.to)
-				want := "outdated v"
-				if converter != "" && c.to == "DATETIME(6)" { // the record's schema has its unit
+				want, withOther := "outdated v", "different n"
+				switch {
+				case converter == "" && c.reencodes:
+					want, withOther = "different v", "different v n"
+				case c.to == "DATETIME(6)": // the record's schema has its unit
 					want = "equal"
 				}
 				f.wantResult(want, before, 1, c.converted, 1)
-				f.wantResult("different n", before, 1, c.converted, 2)
+				f.wantResult(withOther, before, 1, c.converted, 2)
 				f.wantResult("different v", before, 1, c.unrelated, 1)
 				f.wantResult("different v", f.write("t", event.Create, 1, c.unrelated, 1)[0], 1, c.converted, 1)
 				if f.history = nil; converter != "" && !c.needsHistory {
@@ -86,7 +90,6 @@ func TestCompare_Alter(t *testing.T) {
 		{"DROP qty;ADD qty INT DEFAULT 7", "unknown qty", []any{1, "a", 7}},
 		{"RENAME COLUMN qty TO old;ADD qty INT", "outdated old qty", []any{1, "a", 2, 0}},
 		{"MODIFY id BIGINT", "equal", []any{1, "a", 2}},
-		{"MODIFY id VARCHAR(9)", "outdated id", []any{"1", "a", 2}},
 		{"RENAME COLUMN id TO k", "outdated k id", []any{1, "a", 2}},
 	} {
 		for name, properties := range map[string]string{"json": "", "avro": avro, "unwrapped": withSchemas + unwrap + "u:add.fields=op"} {
@@ -114,7 +117,8 @@ func TestCompare_UnrelatedAlter(t *testing.T) {
 		"set to null":     {avro, "INT", "", "MODIFY v BIGINT", true, 5, []any{1, nil}, "different v"},
 		"not the default": {withSchemas, "INT DEFAULT 1", "", "MODIFY v INT DEFAULT 2", true, 5, []any{1, nil}, "different v"},
 		"another day":     {avro, "DATETIME", "", "MODIFY v DATETIME(6)", true, day(1), []any{1, day(2)}, "different v"},
-		"not a number":    {"", "VARCHAR(9)", "", "MODIFY v INT", true, "x", []any{1, 5}, "unknown v"},
+		"not a number":    {withSchemas, "VARCHAR(9)", "", "MODIFY v INT", true, "x", []any{1, 5}, "unknown v"},
+		"retyped":         {"", "INT", "", "MODIFY v VARCHAR(9)", true, 5, []any{1, "5"}, "different v"},
 		"renamed":         {"", "INT", "", "RENAME COLUMN v TO w", true, 5, []any{1, 6}, "unknown w"},
 		"only renamed":    {"", "DECIMAL(4,1)", "", "RENAME COLUMN v TO w", true, decimal(5), []any{1, decimal(5)}, "outdated w v"},
 		"date not null":   {"", "DATETIME", "", "MODIFY v DATETIME NOT NULL", false, nil, []any{1, day(1)}, "different v"},
@@ -216,6 +220,8 @@ func TestCompare_ContractColumnAdded(t *testing.T) {
 func TestCompare_IncompleteRecords(t *testing.T) {
 	absent := event.Value{Kind: event.Absent}
 	f := newFixture(t, "column.mask.hash.SHA-256.with.salt.x=d.t.name;"+unwrap+"r:type=ReplaceField$Value;r:renames=qty:n", orders)
+	f.wantResult("different name qty", f.write("t", event.Update, 1, absent, absent)[0], 1, "a", 2)
+	f.expectsPlaceholders = true
 	f.wantResult("unknown name qty", f.write("t", event.Update, 1, absent, absent)[0], 1, "a", 2)
 	r := f.write("t", event.Update, 1, absent, 2)[0]
 	f.wantResult("different qty", r, 1, "a", 3)
@@ -268,16 +274,15 @@ func TestCompare_FormerDeleteMode(t *testing.T) {
 	}
 }
 
-func TestCompare_DecimalHasWrittenScale(t *testing.T) {
-	for changes, current := range map[string]uint64{"MODIFY v DECIMAL(9,1)": 13, "MODIFY v DECIMAL(9,1), ADD c INT": 70} {
-		f := newFixture(t, "", "CREATE TABLE t (id INT PRIMARY KEY, v DECIMAL(9,2))")
-		r := f.write("t", event.Create, 1, decimal(125))[0]
-		f.alter(changes)
-		c := f.comparer()
-		_, readings := f.expect(c, 1, decimal(current), nil)
-		if result, err := c.Compare(t.Context(), readings, r); err != nil || len(result.Columns) != 1 || result.Columns[0].Topic != "1.25" {
-			t.Errorf("%s: got %+v, %v", changes, result, err)
-		}
+func TestCompare_ShowsDecimalAsConsumersReadIt(t *testing.T) {
+	f := newFixture(t, "", "CREATE TABLE t (id INT PRIMARY KEY, v DECIMAL(10,2))")
+	r := f.write("t", event.Create, 1, decimal(1990))[0]
+	f.alter("MODIFY v DECIMAL(12,4)")
+	c := f.comparer()
+	_, readings := f.expect(c, 1, decimal(199000))
+	want := Result{Different, reasonEncoding, []Difference{{"v", "19.9", "0.199"}}}
+	if got, err := c.Compare(t.Context(), readings, r); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 }
 

@@ -76,6 +76,8 @@ type Comparer struct {
 	hiding *hiding
 	whole  *decode.Decoder // reads hiding.structs
 	edited time.Time       // see SetEditTime
+
+	placeholders Outcome // see ExpectPlaceholders
 }
 
 // NewComparer returns a Comparer for an output that is not refused.
@@ -86,7 +88,7 @@ func (o *Output) NewComparer() (*Comparer, error) {
 	}
 	key, value := o.current.key, o.current.value
 	c := &Comparer{
-		output: o, plan: plan, versions: sync.OnceValue(o.olderVersions), snapshotConversions: sync.OnceValue(o.listSnapshotConversions),
+		output: o, plan: plan, placeholders: Different, versions: sync.OnceValue(o.olderVersions), snapshotConversions: sync.OnceValue(o.listSnapshotConversions),
 		rowKey: newReader(o.keys, decode.Expected, key), rowValue: newReader(o.values, decode.Expected, value),
 		topicKey: newReader(o.keys, decode.Topic, key), topicValue: newReader(o.values, decode.Topic, value),
 	}

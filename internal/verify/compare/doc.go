@@ -11,7 +11,8 @@
 // Table versions have no binlog position, so the age of a record is inferred from its content. A
 // value is outdated if the record fits an older version, and the ALTER would have converted that
 // value to the current one. A column that the record lacks must hold its default, or
-// the value of a former column.
+// the value of a former column. Without a schema, another unit, scale or JSON type is never outdated, but
+// different.
 //
 // A change that precedes the connector's first start, or a new expression of a generated column,
 // can therefore appear as different. If the versions cannot distinguish a renamed column from a

@@ -50,6 +50,8 @@ type fixture struct {
 	tracker *schema.Tracker
 	history []*schema.Table
 
+	expectsPlaceholders bool
+
 	mu      sync.Mutex
 	schemas []string
 }
@@ -147,6 +149,9 @@ func (f *fixture) comparer() *Comparer {
 	}
 	c, err := o.NewComparer()
 	f.check(err)
+	if f.expectsPlaceholders {
+		c.ExpectPlaceholders()
+	}
 	return c
 }
 

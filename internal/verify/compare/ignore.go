@@ -13,3 +13,7 @@ func (c *Comparer) IgnoreColumns(columns []int) {
 	}
 	c.rowValue.ignored, c.topicValue.ignored = fields, fields
 }
+
+// ExpectPlaceholders makes a placeholder [Unknown] instead of [Different]. It is for a server that omits
+// columns from all row images, so that the next update would undo a repair.
+func (c *Comparer) ExpectPlaceholders() { c.placeholders = Unknown }

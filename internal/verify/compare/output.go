@@ -91,11 +91,18 @@ func NewAnalyzer(ctx context.Context, cfg *config.Config) (*Analyzer, error) {
 
 // Output returns one output of t, without regard to its history and to other tables. name is an [Output.Name].
 func (a *Analyzer) Output(t *schema.Table, name string) *Output {
-	i := slices.IndexFunc(a.kinds, func(o Output) bool { return o.Name == name })
-	if i < 0 {
+	kind := a.findKind(name)
+	if kind == nil {
 		return &Output{Table: t, Name: name, Refusal: "the connector has no such contract"}
 	}
-	return analyze(&a.kinds[i], t, lineage{})
+	return analyze(kind, t, lineage{})
+}
+
+func (a *Analyzer) findKind(name string) *Output {
+	if i := slices.IndexFunc(a.kinds, func(o Output) bool { return o.Name == name }); i >= 0 {
+		return &a.kinds[i]
+	}
+	return nil
 }
 
 // Outputs returns the outputs of a connector. tables holds all current definitions, and versions

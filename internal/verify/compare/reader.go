@@ -145,10 +145,11 @@ func (r *reader) readMarker(f *decode.Field) {
 }
 
 // normalize removes the differences between the snapshot, the stream and former column types that
-// affect every row. The result is valid until the next call.
+// affect every row. A former type matters only in a value without a schema. The result is valid until the
+// next call.
 func (r *reader) normalize(c *cell) decode.Value {
 	switch v := c.value; {
-	case v.Kind == decode.Boolean: // only the DDL distinguishes BOOL from TINYINT(1)
+	case v.Kind == decode.Boolean && (c.field == nil || c.field.mayBeBool || !c.field.encoding.isSchemaless()):
 		if r.normalized = append(r.normalized[:0], '0'); v.Bytes[0] == 't' {
 			r.normalized[0] = '1'
 		}

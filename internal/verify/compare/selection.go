@@ -38,6 +38,8 @@ type field struct {
 	source      *shape.Column // nil if a transform converts the value
 	distinct    bool          // different values of the column stay different
 	isJSON      bool          // MySQL formats the text differently in the binlog
+	mayBeBool   bool          // a Boolean or a number, because only DDL distinguishes BOOL from TINYINT(1)
+	encoding    encoding      // set only in a value
 	placeholder shape.Value   // the value if a row image lacks the column
 }
 

@@ -77,6 +77,7 @@ func (o *Output) describeContract(s *structure) error {
 	r = t.instrumentRecord(r)
 	s.key, s.value, s.snapshotKey = t.selectFields(r.Key), t.selectFields(r.Value), r.Key
 	s.value.selectConstants(r.Value)
+	s.value.setEncodings(o.values)
 	return nil
 }
 
@@ -103,6 +104,7 @@ func (o *Output) describeChangeTopic(s *structure) error {
 	insert := upserts[0].Branches[0]
 	s.key, s.value, s.shortens = t.selectFields(insert.Key), t.selectFields(insert.Value), upserts[0].Shortens
 	s.key.markers = keyMarkers(insert.Key)
+	s.value.setEncodings(o.values)
 	if err := s.checkKey(); err != nil {
 		return err
 	}
@@ -118,7 +120,9 @@ func (o *Output) describeChangeTopic(s *structure) error {
 		}
 	}
 	for _, f := range slices.Concat(s.key.fields, s.value.fields) {
-		f.isJSON = s.table.Columns[f.column].Type == schema.TypeJSON && o.cfg.Format.Connector == "mysql"
+		c := &s.table.Columns[f.column]
+		f.isJSON = c.Type == schema.TypeJSON && o.cfg.Format.Connector == "mysql"
+		f.mayBeBool = !o.cfg.Format.ExactValues && (c.Type == schema.TypeBool || c.Type == schema.TypeTinyInt && c.Length == 1)
 	}
 	s.markOperations(t, changes, o.hasOverride())
 	s.markTable(insert.Value, templates[0].Value.Field("source"), o.lineage.formerNames)

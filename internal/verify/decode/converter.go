@@ -34,6 +34,7 @@ type Converter struct {
 	printer  shape.Printer
 	idSize   int    // bytes of the schema id that follows the magic byte
 	idHeader string // the header that contains the schema id instead, or ""
+	isKey    bool
 
 	offline    offlineSchemas
 	registered registeredSchemas
@@ -43,7 +44,7 @@ type Converter struct {
 // Open returns the converters of cfg, and replaces its printers with ones that use offline schema
 // ids. The printers must not yet be connected to a registry. Open sends no request.
 func Open(ctx context.Context, cfg *format.Config) (key, value *Converter, err error) {
-	key, value = &Converter{}, &Converter{}
+	key, value = &Converter{isKey: true}, &Converter{}
 	err = errors.Join(key.open(ctx, &cfg.KeyPrinter, cfg.KeySchemas), value.open(ctx, &cfg.ValuePrinter, cfg.ValueSchemas))
 	return key, value, err
 }

@@ -76,7 +76,8 @@ func (d *Decoder) newScaled(magnitude []byte, negative bool, scale int) Value {
 }
 
 // parseNumber parses a number as JSON or Java writes it. A float is rounded to its type, because
-// JDK releases print some floats with different digits.
+// JDK releases print some floats with different digits. In an integer field of a value, 1.0 is a float too,
+// because consumers may reject it.
 func (d *Decoder) parseNumber(t *dataType, text []byte) (Value, bool) {
 	if isFloat(t.kind) {
 		if f, err := strconv.ParseFloat(string(text), 32<<(t.kind-shape.Float32)); err == nil {
@@ -90,6 +91,9 @@ func (d *Decoder) parseNumber(t *dataType, text []byte) (Value, bool) {
 		return Value{}, false
 	case len(rest) == 0 && (whole[0] != '0' || len(text) == 1):
 		return Value{Number, text}, true
+	case len(rest) > 0 && isInteger(t.kind) && !d.converter.isKey:
+		f, err := strconv.ParseFloat(string(text), 64)
+		return d.newFloat(f), err == nil
 	}
 	var fraction []byte
 	if len(rest) > 0 && rest[0] == '.' {

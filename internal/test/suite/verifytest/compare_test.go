@@ -124,17 +124,17 @@ func TestCompare_Alter(t *testing.T) {
 	f.execUnlogged("UPDATE added SET n = 2 WHERE id = 2", "UPDATE modified SET price = 9 WHERE id > 1")
 	findings := []string{
 		"added outdated id=1", "added different id=2",
-		"modified outdated id=1", "modified different id=2", "modified different id=3",
+		"modified different id=2", "modified different id=3",
 		"rekeyed outdated k=1", "rekeyed extra k=2", "rekeyed duplicate k=3",
 		"renamed missing id=1",
 	}
-	f.verify(plain).want(verify.ExitDifferent, findings...)
+	f.verify(plain).want(verify.ExitDifferent, append(slices.Clip(findings), "modified different id=1")...).wantOutput("another unit, scale or JSON type")
 	if typed == "" {
 		return
 	}
-	f.verify(typed).want(verify.ExitDifferent, append(slices.Clip(findings), "widened duplicate id=3")...)
+	f.verify(typed).want(verify.ExitDifferent, append(slices.Clip(findings), "modified outdated id=1", "widened duplicate id=3")...)
 	f.verify(typed, f.db+".added", f.db+".modified", "--repair", "--yes").want(verify.ExitEqual)
-	f.verify(plain, f.db+".rekeyed", "--repair", "--yes").want(verify.ExitDifferent, findings[5:8]...).wantOutput("the record keys have changed")
+	f.verify(plain, f.db+".rekeyed", "--repair", "--yes").want(verify.ExitDifferent, findings[4:7]...).wantOutput("the record keys have changed")
 }
 
 func TestCompare_Limits(t *testing.T) {
@@ -155,7 +155,7 @@ func TestCompare_Limits(t *testing.T) {
 		"SET binlog_row_image = MINIMAL", "UPDATE partial SET n = 5")
 	f.execUnlogged("UPDATE shard1 SET n = 9 WHERE id = 2", "DELETE FROM merged1 WHERE id = 2", "UPDATE partial SET n = 9 WHERE id = 2")
 	unrepairable := []string{"merged1 extra id=2", "overridden unknown id=1", "overridden unknown id=2"}
-	f.verify().want(verify.ExitDifferent, append(slices.Clip(unrepairable), "shard1 different id=2", "emptied extra id=1", "partial unknown id=1", "partial different id=2")...).
+	f.verify().want(verify.ExitDifferent, append(slices.Clip(unrepairable), "shard1 different id=2", "emptied extra id=1", "partial different id=1", "partial different id=2")...).
 		wantOutput("is an outbox", "have no key", "placeholder", "TRUNCATE")
 	f.verify("--repair", "--yes").want(verify.ExitDifferent, unrepairable...).wantOutput("other tables also write")
 	f.verify(name, f.db+".outbox").want(verify.ExitFailed)
