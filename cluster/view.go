@@ -103,6 +103,8 @@ type ConnectorView struct {
 	// dead letters. Both come from raft, and are empty below [offsets.Level4].
 	Marks       *status.MarkSummary `json:"marks,omitempty"`
 	DeadLetters int64               `json:"deadLetters,omitempty"`
+	// Unverified summarizes the outputs without a mark that need a verification.
+	Unverified *status.UnverifiedSummary `json:"unverified,omitempty"`
 }
 
 // PhaseEnding is the phase of a connector that was moved, changed or stopped, but whose
@@ -204,6 +206,7 @@ func buildConnectorView(s *offsets.State, name string, r Report, writers repair.
 	c := ConnectorView{
 		Target: s.Target(name).String(), Node: p.Node, Generation: p.Generation, Session: s.Session(name).ID, Revision: s.Revision(name), Rested: s.Rested(name),
 		N: offset.N, LagSeconds: -1, ReportAge: r.age.Seconds(), Marks: status.SummarizeMarks(name, s.Marks(name), writers), DeadLetters: offset.DeadLetterTotal,
+		Unverified: status.SummarizeUnverified(name, s.Marks(name)),
 	}
 	if !offset.Position.IsZero() {
 		c.Position = offset.Position.String()

@@ -69,7 +69,9 @@ func explainUnstoredMarks(name string) error {
 func (r *runner) listMarks(ctx context.Context, name string) (status.MarkList, error) {
 	stored, err := r.node.Store(name, 0).LoadMarks(ctx)
 	if err != nil || levelOf(r.node) >= offsets.Level4 {
-		return status.ListMarks(name, stored.List(), r.listWriters()), err
+		list := status.ListMarks(name, stored.List(), r.listWriters())
+		status.OfferApprovals(name, list.Marks, &stored)
+		return list, err
 	}
 	recorder := r.manager.Marks(name)
 	if recorder == nil {

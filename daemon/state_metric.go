@@ -17,8 +17,8 @@ import (
 
 // stateMetric reports the state and the marks of every connector of the cluster, wherever it runs.
 type stateMetric struct {
-	view                       func() cluster.View
-	desc, fromArchive, repairs *prometheus.Desc
+	view                                   func() cluster.View
+	desc, fromArchive, repairs, unverified *prometheus.Desc
 
 	overdue, interval, verifying, failing, waiting, autoRepair *prometheus.Desc
 }
@@ -30,6 +30,7 @@ func newStateMetric(ctx context.Context, node *cluster.Node) stateMetric {
 		desc:        prometheus.NewDesc("cdcd_connector_state", "1 for the current state of each connector in the cluster, and 0 for the others: running, starting (or retrying), failed, paused, stopped, unassigned (no node can run it) or unknown (the leader is unreachable).", []string{"connector", "state"}, nil),
 		fromArchive: prometheus.NewDesc("cdcd_connector_from_archive", "1 while the connector reads the binlog archive.", []string{"connector"}, nil),
 		repairs:     prometheus.NewDesc("cdcd_repairs_needed", "Topics with a mark, which may differ from their tables, even if the connector is paused. Absent until an upgrade from 0.3 is finalized.", []string{"connector", "reason"}, nil),
+		unverified:  prometheus.NewDesc("cdcd_unverified_topics", "Topics without a mark that need a verification, because cdcd cannot prove a change harmless. Absent until an upgrade from 0.4 is finalized.", []string{"connector"}, nil),
 
 		overdue:    prometheus.NewDesc("cdcd_verification_overdue_seconds", "Longest time for which a scheduled verification has been due. Absent without a schedule.", []string{"connector"}, nil),
 		interval:   prometheus.NewDesc("cdcd_verification_interval_seconds", "Interval of scheduled verifications. Absent without a schedule.", []string{"connector"}, nil),
@@ -42,7 +43,7 @@ func newStateMetric(ctx context.Context, node *cluster.Node) stateMetric {
 
 // Describe implements [prometheus.Collector].
 func (m stateMetric) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{m.desc, m.fromArchive, m.repairs, m.overdue, m.interval, m.verifying, m.failing, m.waiting, m.autoRepair} {
+	for _, d := range []*prometheus.Desc{m.desc, m.fromArchive, m.repairs, m.unverified, m.overdue, m.interval, m.verifying, m.failing, m.waiting, m.autoRepair} {
 		to <- d
 	}
 }
@@ -56,9 +57,14 @@ func (m stateMetric) Collect(to chan<- prometheus.Metric) {
 		}
 		if view.Level >= offsets.Level4 { // until then, the number is unknown
 			for _, reason := range mark.Reasons() {
-				to <- prometheus.MustNewConstMetric(m.repairs, prometheus.GaugeValue, float64(c.Marks.Group(reason).Count), name, string(reason))
+				if reason.IsDamage() {
+					to <- prometheus.MustNewConstMetric(m.repairs, prometheus.GaugeValue, float64(c.Marks.Group(reason).Count), name, string(reason))
+				}
 			}
 			m.collectVerifications(to, name, c)
+		}
+		if view.Level >= offsets.Level5 {
+			to <- prometheus.MustNewConstMetric(m.unverified, prometheus.GaugeValue, float64(cmp.Or(c.Unverified, &status.UnverifiedSummary{}).Count), name)
 		}
 		current := overview.BasicState(c, view.Stale)
 		for _, state := range []string{"running", "starting", "failed", "paused", "stopped", "unassigned", "unknown"} {

@@ -484,30 +484,33 @@ components:
       properties:
         table: {type: object, properties: {db: {type: string}, name: {type: string}}}
         contract: {type: string, description: The contract's topic; omitted for the change topic}
-    Reason: {type: string, enum: [incomplete, values, removed, replaced, cascade, skipped, source, target, verify]}
+    Reason: {type: string, enum: [incomplete, values, removed, replaced, cascade, skipped, source, target, verify, unverified]}
     MarkKey: {type: object, properties: {output: {$ref: "#/components/schemas/Output"}, reason: {$ref: "#/components/schemas/Reason"}}}
     Marks:
       type: object
       properties:
-        through: {type: integer, description: The highest serial}
+        through: {type: integer, description: The highest serial in marks}
         volatile: {type: boolean, description: The marks are only in memory until the cluster is finalized}
-        marks:
-          type: array
-          items:
-            allOf: [{$ref: "#/components/schemas/MarkKey"}]
-            properties:
-              cause: {type: string}
-              position: {type: string}
-              time: {type: string, format: date-time}
-              serial: {type: integer, description: Increases with each cause}
-              onlyRemoves: {type: boolean, description: No cause of a cascade mark has updated rows (since 0.5)}
-              unverifiable: {type: string, description: Why cdcd verify cannot repair the topic}
-              obstacle:
-                type: object
-                description: Why an ordinary repair cannot end the mark (since 0.5)
-                properties: {reason: {type: string}, remedy: {type: string, enum: [delete-extra, rebuild, dismissal]}}
-              steps: {type: array, description: What must precede fix (since 0.5), items: {type: object, properties: {text: {type: string}, command: {type: string}}}}
-              fix: {type: string, description: The shell command that repairs or dismisses it}
+        marks: {type: array, items: {$ref: "#/components/schemas/Mark"}}
+        unverified: {type: array, items: {$ref: "#/components/schemas/Mark"}, description: The outputs without a mark that need a verification (since 0.5)}
+        superseded: {type: array, items: {$ref: "#/components/schemas/Mark"}, description: The unverified states of outputs that also have a mark (since 0.5)}
+    Mark:
+      allOf: [{$ref: "#/components/schemas/MarkKey"}]
+      properties:
+        cause: {type: string}
+        position: {type: string}
+        time: {type: string, format: date-time}
+        serial: {type: integer, description: Increases with each cause}
+        onlyRemoves: {type: boolean, description: No cause of a cascade mark has updated rows (since 0.5)}
+        unverifiable: {type: string, description: Why cdcd verify cannot repair the topic}
+        obstacle:
+          type: object
+          description: Why an ordinary repair cannot end the mark (since 0.5)
+          properties: {reason: {type: string}, remedy: {type: string, enum: [delete-extra, rebuild, dismissal]}}
+        steps: {type: array, description: What must precede fix (since 0.5), items: {type: object, properties: {text: {type: string}, command: {type: string}}}}
+        fix: {type: string, description: The shell command that repairs or dismisses it}
+        waits: {type: boolean, description: The repair waits for the approval that fix gives (since 0.5)}
+        altered: {type: boolean, description: A cause of the unverified state is DDL (since 0.5)}
     ClearMarks:
       type: object
       required: [by]

@@ -24,15 +24,16 @@ func marksCommand() *cobra.Command {
 }
 
 func marksListCommand(config *string) *cobra.Command {
-	var asJSON, verifications bool
+	var asJSON, unverified, verifications bool
 	cmd := restCommand(config, &cobra.Command{
 		Use:   "list CONNECTOR",
 		Short: "List a connector's marks",
 		Long: `List the topics that may differ from their tables, with the newest cause and the
 command that repairs each. The connector need not be running.
 
-With --verifications, list the last verification of every topic instead.`,
-		Example: "  cdcd marks list shop --json\n  cdcd marks list shop --verifications",
+With --unverified, list the topics without a mark that need a verification instead.
+With --verifications, list the last verification of every topic.`,
+		Example: "  cdcd marks list shop --json\n  cdcd marks list shop --unverified\n  cdcd marks list shop --verifications",
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: connectorNames(config),
 	}, func(cmd *cobra.Command, n nodeClient, args []string) error {
 		if verifications {
@@ -42,15 +43,30 @@ With --verifications, list the last verification of every topic instead.`,
 		if err != nil {
 			return err
 		}
-		if asJSON {
+		marks, unit := selectMarks(list, unverified)
+		switch {
+		case asJSON && unverified:
+			return printJSON(cmd.OutOrStdout(), map[string][]status.Mark{"unverified": append([]status.Mark{}, marks...)})
+		case asJSON:
+			list.Unverified, list.Superseded = nil, nil
 			return printJSON(cmd.OutOrStdout(), list)
 		}
-		lines := append(explainMarks(cmd, n, args[0], list), "Connector "+args[0]+" has "+humanize.Plural(len(list.Marks), "mark")+".\n")
+		lines := append(explainMarks(cmd, n, args[0], marks, list.Volatile), "Connector "+args[0]+" has "+humanize.Plural(len(marks), unit)+".\n")
 		return printText(cmd.OutOrStdout(), strings.Join(lines, "\n"))
 	})
 	jsonFlags(cmd, &asJSON, "print the list as JSON")
 	cmd.Flags().BoolVar(&verifications, "verifications", false, "list the last verification of every topic, marked or not")
+	cmd.Flags().BoolVar(&unverified, "unverified", false, "list the unverified topics")
+	cmd.MarkFlagsMutuallyExclusive("unverified", "verifications")
 	return cmd
+}
+
+// selectMarks returns either the marks or the unverified topics, and the noun for one of them.
+func selectMarks(list status.MarkList, unverified bool) (_ []status.Mark, unit string) {
+	if unverified {
+		return list.Unverified, "unverified topic"
+	}
+	return list.Marks, "mark"
 }
 
 func fetchMarks(cmd *cobra.Command, n nodeClient, name string) (list status.MarkList, _ error) {
@@ -78,6 +94,7 @@ func marksDismissCommand(config *string) *cobra.Command {
 		Short: "Remove marks without a repair",
 		Long: `Remove the marks that match all given flags. The topics stay as they are, so prefer
 the repair that "cdcd marks list" prints. A later cause marks a topic again.
+Unverified topics are selected only by --reason unverified.
 
 The command needs the operate role. The node logs the user and the marks.`,
 		Example: `  cdcd marks dismiss shop --table shop.orders --reason removed
@@ -105,15 +122,20 @@ func (f dismissFlags) run(cmd *cobra.Command, n nodeClient, name string) error {
 	if err != nil {
 		return err
 	}
-	if request.Outputs, err = f.selectOutputs(list.Marks); err != nil {
-		return fmt.Errorf("nothing was dismissed: %w; see cdcd marks list %s", err, message.ShellWord(name))
+	marks, unit := selectMarks(list, !request.Reason.IsDamage())
+	if request.Outputs, err = f.selectOutputs(marks); err != nil {
+		listing := "cdcd marks list " + message.ShellWord(name)
+		if !request.Reason.IsDamage() {
+			listing += " --unverified"
+		}
+		return fmt.Errorf("nothing was dismissed: %w; see %s", err, listing)
 	}
 	var response status.ClearResponse
 	if err := n.doJSON(cmd.Context(), http.MethodPost, connectorPath(name, "marks", "clear"), request, &response); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Dismissed %s of %s.\n",
-		humanize.Count(int64(len(response.Cleared))), humanize.Plural(max(len(list.Marks), len(response.Cleared)), "mark"))
+	cleared := response.Count(request.Reason)
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Dismissed %s of %s.\n", humanize.Count(int64(cleared)), humanize.Plural(max(len(marks), cleared), unit))
 	return err
 }
 

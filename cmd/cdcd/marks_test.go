@@ -12,6 +12,7 @@ import (
 
 	"cdcd/api/connect"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/internal/test/env/wait"
 	"cdcd/offsets"
 	"cdcd/schema"
@@ -88,6 +89,60 @@ func TestMarks_TenThousandWhilePaused(t *testing.T) {
 	expect("list shop", "(contract v1) (removed)")
 	expect("dismiss shop --contract v1", "Dismissed 1 of 1 mark.")
 	expect("list shop --json", `"marks": []`)
+}
+
+func TestMarks_UnverifiedIsNoMark(t *testing.T) {
+	t.Parallel()
+	f := newFolder(t)
+	f.connector("shop", "no_data")
+	d := f.daemon()
+	if d == nil {
+		return
+	}
+	defer func() { _ = d.Stop(t.Context()) }()
+	newMark := func(table string, reason mark.Reason, unverifiable string) mark.Mark {
+		return mark.Mark{Key: mark.Key{Output: mark.Output{Table: schema.ID{Database: "db", Name: table}}, Reason: reason}, Cause: "DDL on " + table, Unverifiable: unverifiable}
+	}
+	store, node := d.Node().Store("shop", 0), nodeClient{url: "http://" + d.Addr(), client: http.DefaultClient}
+	u := mark.Update{Put: []mark.Mark{newMark("t", mark.Unverified, ""), newMark("keyless", mark.Unverified, mark.Keyless)}}
+	if err := errors.Join(d.Node().Apply(t.Context(), offsets.SetTarget{Connector: "shop", Target: offsets.Paused}), store.UpdateMarks(t.Context(), u)); err != nil {
+		t.Fatal(err)
+	}
+	get := func(path string) string {
+		body, _ := node.do(t.Context(), http.MethodGet, path, nil)
+		return string(body)
+	}
+	expect := func(line string, want ...string) {
+		t.Helper()
+		says(t, line, runOnNode(t, node.url, line), want...)
+	}
+	wait.Until(t, "the page shows the state", func() bool { return strings.Contains(get("/ui/connector?name=shop"), "cdcd verify shop --unverified") })
+	for name, text := range map[string]string{"overview": get("/ui"), "list": runOnNode(t, node.url, "marks list shop --json")} {
+		if strings.Contains(text, "may differ") || strings.Contains(text, "unverified") {
+			t.Errorf("the %s shows the state: %s", name, text)
+		}
+	}
+	if metrics := get("/metrics"); !strings.Contains(metrics, `cdcd_unverified_topics{connector="shop"} 2`) || strings.Contains(metrics, `reason="unverified"`) {
+		t.Errorf("got the metrics %s", metrics)
+	}
+	expect("status", "connector shop: db.keyless and 1 more topic are unverified; run cdcd verify shop --unverified\n")
+	expect("marks list shop", "has 0 marks")
+	expect("marks list shop --unverified", "Verify it: cdcd verify shop db.t\n", "(the table has no key). Dismiss it: cdcd marks dismiss shop --table db.keyless --reason unverified", "has 2 unverified topics")
+	expect("marks dismiss shop --all", "error: nothing was dismissed")
+
+	// A mark replaces the state, and an approval replaces its repair.
+	waits := note.Map{}
+	note.Verification.Of(u.Put[0].Output).Set(waits, []byte(`{"output":{"table":{"db":"db","name":"t"}},"wait":{"reason":"too many"}}`))
+	if err := store.UpdateMarks(t.Context(), mark.Update{Put: []mark.Mark{newMark("t", mark.Verify, "")}, Topics: waits}); err != nil {
+		t.Fatal(err)
+	}
+	expect("status", "(1 mark)", "Approve its repair: cdcd marks approve shop\n",
+		"db.keyless is unverified, and cannot be verified (the table has no key); run cdcd marks dismiss shop --reason unverified\n")
+	if list := runOnNode(t, node.url, "marks list shop"); strings.Count(list, "cdcd ") != 1 || !strings.Contains(list, "cdcd marks approve shop") || !strings.Contains(list, "too many") {
+		t.Errorf("want one command in:\n%s", list)
+	}
+	expect("marks dismiss shop --reason unverified --table db.keyless", "Dismissed 1 of 1 unverified topic.")
+	expect("marks list shop --unverified --json", `"unverified": []`)
 }
 
 func TestMarks_NodeWithoutRoute(t *testing.T) {

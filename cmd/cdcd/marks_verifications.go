@@ -35,23 +35,23 @@ func isUnknownRoute(err error) bool {
 
 // explainMarks returns the lines of the marks. The last mark of an output is followed by the notes of its
 // verification, if the node can list them.
-func explainMarks(cmd *cobra.Command, n nodeClient, name string, list status.MarkList) (lines []string) {
+func explainMarks(cmd *cobra.Command, n nodeClient, name string, marks []status.Mark, volatile bool) (lines []string) {
 	var verifications status.VerificationList
-	if len(list.Marks) > 0 && !list.Volatile {
+	if len(marks) > 0 && !volatile {
 		var err error
 		if verifications, err = fetchVerifications(cmd, n, name); err != nil {
 			printfTo(cmd.ErrOrStderr())("warning: cannot list the verifications: %s\n", err.Error())
 		}
 	}
-	notes, last := map[mark.Output][]string{}, map[mark.Output]int{}
+	notes, last, waits := map[mark.Output][]string{}, map[mark.Output]int{}, map[mark.Output]bool{}
+	for i, m := range marks {
+		last[m.Output], waits[m.Output] = i, waits[m.Output] || m.Waits
+	}
 	for _, v := range verifications.Outputs {
-		notes[v.Output] = verificationNotes(name, v)
+		notes[v.Output] = verificationNotes(name, v, !waits[v.Output])
 	}
-	for i, m := range list.Marks {
-		last[m.Output] = i
-	}
-	for i, m := range list.Marks {
-		if lines = append(lines, markLines(list.Marks[i:i+1], "")...); last[m.Output] == i {
+	for i, m := range marks {
+		if lines = append(lines, markLines(marks[i:i+1], "")...); last[m.Output] == i {
 			lines = append(lines, notes[m.Output]...)
 		}
 	}
@@ -59,9 +59,9 @@ func explainMarks(cmd *cobra.Command, n nodeClient, name string, list status.Mar
 }
 
 // verificationNotes returns indented, printable lines.
-func verificationNotes(name string, v status.Verification) []string {
+func verificationNotes(name string, v status.Verification, offersApproval bool) []string {
 	lines := humanize.VerificationNotes(v)
-	if v.Wait != nil {
+	if v.Wait != nil && offersApproval {
 		lines = append(lines, "Approve it: cdcd marks approve "+message.ShellWord(name))
 	}
 	for i, line := range lines {
@@ -91,7 +91,7 @@ func printVerifications(cmd *cobra.Command, n nodeClient, name string, asJSON bo
 	})
 	lines := []string{rows[0]}
 	for i, v := range list.Outputs {
-		lines = append(append(lines, rows[i+1]), verificationNotes(name, v)...)
+		lines = append(append(lines, rows[i+1]), verificationNotes(name, v, true)...)
 	}
 	lines = append(lines, verificationLine(name, list.VerificationSummary))
 	return printText(cmd.OutOrStdout(), strings.Join(lines, "\n")+"\n")

@@ -12,7 +12,7 @@ import (
 	"cdcd/internal/health/status"
 )
 
-// markSection describes a connector's verifications and newest marks, and counts its other marks and its dead letters.
+// markSection describes a connector's verifications and newest marks, and counts its other marks, unverified topics and dead letters.
 func (s nodeStatus) markSection(name string) (lines []string) {
 	c, subject := s.Cluster.Connectors[name], status.ConnectorPrefix+event.Printable(name)
 	if c.Run != nil && c.Run.Verification != nil {
@@ -29,6 +29,9 @@ func (s nodeStatus) markSection(name string) (lines []string) {
 				lines = append(lines, event.Printable(fmt.Sprintf("  and %s more (%s); see cdcd marks list %s", humanize.Count(more), g.Reason, message.ShellWord(name))))
 			}
 		}
+	}
+	if u := c.Unverified; u != nil {
+		lines = append(lines, subject+": "+event.Printable(humanize.Unverified(u)+"; run "+u.Fix))
 	}
 	if c.DeadLetters > 0 {
 		lines = append(lines, fmt.Sprintf("%s: %s in total; see cdcd dead-letters %s", subject, humanize.Plural(int(c.DeadLetters), "dead letter"), message.ShellWord(name)))

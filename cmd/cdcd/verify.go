@@ -39,8 +39,8 @@ s3:GetObject and s3:ListBucket for large values. With DescribeConfigs, it can
 distinguish compaction from retention. --json prints exit_code, error and
 connectors, each with its marks and results (table, topic, counts, findings).
 
-A topic that matches its table loses its marks in cdcd status, and one that
-differs gets a mark.
+A topic that matches its table loses its marks in cdcd status, and is no longer
+unverified. One that differs gets a mark.
 
 For a table in cdcd.repair.exclude.list, keys without a row are listed as
 unknown, but do not affect the exit code, and --repair keeps them. To delete
@@ -88,6 +88,7 @@ func verifyCommand() *cobra.Command {
   cdcd verify shop shop.orders --values
   cdcd verify shop shop.orders --repair
   cdcd verify shop --marked --repair
+  cdcd verify shop --unverified
   cdcd verify --rows-per-second 20000 --json`,
 		Args: cobra.ArbitraryArgs, ValidArgsFunction: connectorNames(&v.config),
 		RunE: v.run,
@@ -98,6 +99,7 @@ func verifyCommand() *cobra.Command {
 	v.registerOptional(cmd)
 	jsonFlags(cmd, &v.asJSON, "print the report as JSON")
 	flags.BoolVar(&o.Marked, "marked", false, "compare only the topics that have a mark")
+	flags.BoolVar(&o.Unverified, "unverified", false, "compare only the unverified topics")
 	flags.BoolVar(&o.Values, "values", false, "print the values of the columns that differ; old records can show columns that are now masked")
 	flags.IntVar(&o.MaxFindings, "max-findings", 20, "findings to print for each topic and outcome; all are counted and repaired")
 	flags.Int64Var(&v.limits.Rows, "rows-per-second", 0, "limit the rows read from the database (default: unlimited)")
@@ -137,6 +139,8 @@ func (v *verifier) validateFlags(ctx context.Context, args []string) error {
 		return errors.New("--max-findings, --rows-per-second and --bytes-per-second must not be negative")
 	case o.Timeout <= 0:
 		return errors.New("--timeout must be positive")
+	case o.Marked && o.Unverified:
+		return errors.New("pass either --marked or --unverified")
 	case v.yes && !v.repair:
 		return errors.New("--yes requires --repair")
 	case o.DeleteExtra && (!v.repair || len(args) < 2):
@@ -247,6 +251,9 @@ func (v *verifier) verifyConnector(ctx context.Context, finder daemon.Finder, cl
 	if err := v.checkConnector(name, remote.Config.SinkType); err != nil {
 		if v.options.Marked && v.view.Level >= offsets.Level4 && v.view.Connectors[name].Marks == nil {
 			return &verify.Report{Marked: true}, nil
+		}
+		if v.options.Unverified && v.view.Connectors[name].Unverified == nil {
+			return &verify.Report{OnlyUnverified: true}, nil
 		}
 		return nil, err
 	}

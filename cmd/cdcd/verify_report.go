@@ -34,6 +34,7 @@ func (d *verifyDocument) add(name string, partial *verify.Report, err error) *ve
 	if partial != nil {
 		c.Results = append(c.Results, partial.Results...)
 		c.Marks, c.MarksError, c.Marked = partial.Marks, partial.MarksError, partial.Marked
+		c.Unverified, c.OnlyUnverified = partial.Unverified, partial.OnlyUnverified
 	}
 	if err != nil {
 		c.Error = err.Error()
@@ -100,7 +101,9 @@ func formatVerifyReport(report *verify.Report, suggestRepair bool) string {
 		}
 	}
 	switch {
-	case len(report.Results) > 0:
+	case len(report.Results) > 0, len(report.Unverified) > 0:
+	case report.OnlyUnverified:
+		lines = append(lines, "  no unverified topics")
 	case !report.Marked:
 		lines = append(lines, "  no captured tables")
 	case !report.LeavesMarks():
@@ -121,15 +124,20 @@ func formatVerifyReport(report *verify.Report, suggestRepair bool) string {
 }
 
 func appendMarkResults(lines []string, report *verify.Report) []string {
-	for _, m := range report.Marks {
-		name := fmt.Sprintf("mark %q of %s", m.Reason, m.Table)
+	for _, m := range slices.Concat(report.Marks, report.Unverified) {
+		topic := m.Table
 		if m.Contract != "" {
-			name += " (contract " + m.Contract + ")"
+			topic += " (contract " + m.Contract + ")"
 		}
-		if m.Cleared {
-			lines = append(lines, "  cleared "+name)
-		} else {
-			lines = append(lines, "  "+name+" remains: "+m.Kept)
+		switch {
+		case m.Cleared && m.Reason.IsDamage():
+			lines = append(lines, fmt.Sprintf("  cleared mark %q of %s", m.Reason, topic))
+		case m.Reason.IsDamage():
+			lines = append(lines, fmt.Sprintf("  mark %q of %s remains: %s", m.Reason, topic, m.Kept))
+		case m.Cleared:
+			lines = append(lines, "  "+topic+" is no longer unverified")
+		default:
+			lines = append(lines, "  "+topic+" remains unverified: "+m.Kept)
 		}
 	}
 	if report.MarksError != "" {

@@ -25,6 +25,11 @@ type checkpoint struct {
 	marks  map[outputID][]mark.Mark // nil if the connector runs on release 0.3
 }
 
+// isMarked is false for an output that is only unverified.
+func (c checkpoint) isMarked(id outputID) bool {
+	return slices.ContainsFunc(c.marks[id], func(m mark.Mark) bool { return m.Reason.IsDamage() })
+}
+
 func outputIDOf(o mark.Output) outputID {
 	return outputID{o.Table, cmp.Or(o.Contract, event.ChangeTopicOnly)}
 }
@@ -48,7 +53,7 @@ func (v *verifier) takeCheckpoint(ctx context.Context) error {
 	}
 	// Serial 0 clears nothing. It applies if the connector has just moved from release 0.3.
 	v.checkpoint = checkpoint{v.status.Checkpoint, map[outputID][]mark.Mark{}}
-	for _, m := range list.Marks {
+	for _, m := range slices.Concat(list.Marks, list.Unverified, list.Superseded) {
 		id := outputIDOf(m.Output)
 		v.checkpoint.marks[id] = append(v.checkpoint.marks[id], m.Mark)
 	}
@@ -74,7 +79,7 @@ func (c checkpoint) precedes(r *Result) mark.Serial {
 // conclude returns the marks that the finished tasks set and clear.
 func (c checkpoint) conclude(finished []task) (differences []repair.Difference, clean []mark.Selector) {
 	for _, t := range finished {
-		if n := t.result.countDifferences(); n > 0 {
+		if n := t.result.countUnreported(); n > 0 {
 			differences = append(differences, repair.Difference{Output: t.markOutput(), Keys: n})
 		}
 		for _, m := range c.marks[t.outputID] {
@@ -109,7 +114,7 @@ func (v *verifier) updateMarks(ctx context.Context) {
 	if err != nil {
 		v.report.MarksError = err.Error()
 	}
-	v.reportRemaining(remaining.Marks)
+	v.reportRemaining(remaining)
 }
 
 func (v *verifier) sendMarks(ctx context.Context, differences []repair.Difference, clean []mark.Selector) error {
@@ -126,7 +131,9 @@ func (v *verifier) sendMarks(ctx context.Context, differences []repair.Differenc
 		err := v.retryRequest(ctx, func(ctx context.Context) error {
 			response, err := v.Daemon.ClearMarks(ctx, status.ClearRequest{Selector: selector, By: status.ByVerification})
 			for _, key := range response.Cleared {
-				v.reportMark(key, "")
+				if key.Reason.IsDamage() || !v.checkpoint.isMarked(outputIDOf(key.Output)) {
+					v.reportMark(key, "")
+				}
 			}
 			return err
 		})
@@ -162,19 +169,23 @@ func (v *verifier) sendSummaries(ctx context.Context) error {
 }
 
 func (v *verifier) reportMark(key mark.Key, kept string) {
-	table := mark.Output{Table: key.Output.Table}.String()
-	v.report.Marks = append(v.report.Marks, MarkResult{Table: table, Contract: key.Output.Contract, Reason: key.Reason, Cleared: kept == "", Kept: kept})
+	table, list := mark.Output{Table: key.Output.Table}.String(), &v.report.Marks
+	if !key.Reason.IsDamage() {
+		list = &v.report.Unverified
+	}
+	*list = append(*list, MarkResult{Table: table, Contract: key.Output.Contract, Reason: key.Reason, Cleared: kept == "", Kept: kept})
 }
 
 // reportRemaining explains the marks of the selected tables, except those that a failed run did not reach.
-func (v *verifier) reportRemaining(remaining []status.Mark) {
+func (v *verifier) reportRemaining(remaining status.MarkList) {
 	results := map[outputID]*Result{}
 	for i, result := range v.report.Results {
 		results[v.tasks[i].outputID] = result
 	}
-	for _, m := range remaining {
+	for _, m := range slices.Concat(remaining.Marks, remaining.Unverified) {
 		switch result := results[outputIDOf(m.Output)]; {
 		case len(v.Tables) > 0 && !slices.Contains(v.Tables, m.Output.Table.String()):
+		case result == nil && (v.Marked && !m.Reason.IsDamage() || v.Unverified && m.Reason.IsDamage()):
 		case m.Unverifiable != "":
 			v.reportMark(m.Key, m.Unverifiable+"; to clear it, run "+listCommands(m))
 		case result != nil:

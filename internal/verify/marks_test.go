@@ -62,7 +62,7 @@ func (refusingDaemon) Barrier(_ context.Context, r repair.BarrierRequest) (repai
 func TestUpdateMarks_RefusalKeepsTheExitCode(t *testing.T) {
 	for _, listErr := range []error{nil, offsets.ErrLevel} {
 		synctest.Test(t, func(t *testing.T) {
-			result := &Result{Counts: Counts{Extra: 1}}
+			result := &Result{Counts: Counts{Extra: 1}, situation: decide.Situation{Found: decide.Counts{decide.Extra: 1}}}
 			v := &verifier{Options: Options{Daemon: refusingDaemon{listErr: listErr}, Timeout: time.Minute}, tasks: []task{{result: result}}, report: Report{Results: []*Result{result}}}
 			check(t, v.takeCheckpoint(t.Context()))
 			if v.updateMarks(t.Context()); ExitCode(&v.report) != ExitDifferent || (v.report.MarksError != "") != (listErr == nil) {

@@ -26,6 +26,8 @@ type Options struct {
 	// Marked selects only the outputs that have a mark. If a mark's cause can lose rows, a repair then
 	// also publishes the rows that the configuration may have omitted.
 	Marked bool
+	// Unverified selects only the unverified outputs that have no mark.
+	Unverified bool
 	// DeleteExtra makes a repair delete every key without a row, even if the configuration retains it or
 	// permits no other repair.
 	DeleteExtra bool

@@ -39,10 +39,13 @@ type Report struct {
 	Results   []*Result `json:"results"`
 	// Marks lists the cleared and the remaining marks of the selected tables.
 	Marks []MarkResult `json:"marks,omitempty"`
+	// Unverified is like Marks for the unverified outputs that have no mark.
+	Unverified []MarkResult `json:"unverified,omitempty"`
 	// MarksError is the reason why the marks could not be updated.
 	MarksError string `json:"marks_error,omitempty"`
-	// Marked is Options.Marked.
-	Marked bool `json:"-"`
+	// Marked is Options.Marked, and OnlyUnverified is Options.Unverified.
+	Marked         bool `json:"-"`
+	OnlyUnverified bool `json:"-"`
 	// Verified contains the summaries that were sent to the connector.
 	Verified []repair.Verified `json:"-"`
 }
@@ -124,8 +127,16 @@ func (r *Result) countDifferences() int64 {
 	return r.Counts.Missing + r.Counts.Extra + r.Counts.Different + r.Counts.Duplicate - r.situation.Found[decide.Released]
 }
 
-// HasDifferences reports whether a key is known to differ.
-func (r *Result) HasDifferences() bool { return r.countDifferences() > 0 }
+// countUnreported returns the number of keys for which the run sets the mark [mark.Verify].
+func (r *Result) countUnreported() int64 {
+	if r.intended {
+		return 0
+	}
+	return r.situation.CountUnreported()
+}
+
+// SetsMark reports whether the run sets the mark [mark.Verify].
+func (r *Result) SetsMark() bool { return r.countUnreported() > 0 }
 
 // summarize returns the summary of an output that had the given marks.
 func (r *Result) summarize(marks []mark.Mark) repair.Summary {
@@ -141,7 +152,7 @@ func (r *Result) summarize(marks []mark.Mark) repair.Summary {
 	switch {
 	case r.Skipped != "" || r.Uncompared != "":
 		s.Verdict = repair.Skipped
-	case r.HasDifferences():
+	case r.countDifferences() > 0:
 		s.Verdict = repair.Different
 	case found.Sum(decide.SetOf(decide.Unsettled, decide.Incomparable)) > 0, r.intended && found.Sum(decide.Differences) > 0:
 		s.Verdict = repair.Unknown
@@ -221,7 +232,7 @@ type Location struct {
 func ExitCode(reports ...*Report) int {
 	var compared, different, unknown, outdated, marked bool
 	for _, report := range reports {
-		compared, marked = compared || report.Marked, marked || report.LeavesMarks()
+		compared, marked = compared || report.Marked || report.OnlyUnverified, marked || report.LeavesMarks()
 		cleared := report.Marked && !report.LeavesMarks() // the configuration explains the unknown keys
 		for _, r := range report.Results {
 			if r.Skipped != "" && r.Named {

@@ -62,7 +62,7 @@ type task struct {
 func Run(ctx context.Context, options Options) (*Report, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // closes the outputs' registry clients
-	v := &verifier{Options: options, report: Report{Connector: options.Config.Name, Results: []*Result{}, Marked: options.Marked}}
+	v := &verifier{Options: options, report: Report{Connector: options.Config.Name, Results: []*Result{}, Marked: options.Marked, OnlyUnverified: options.Unverified}}
 	v.Timeout = cmp.Or(v.Timeout, defaultTimeout)
 	// This request is not retried, so a paused or failed connector is reported immediately.
 	if _, err := v.Daemon.Barrier(ctx, repair.BarrierRequest{}); errors.Is(err, incremental.ErrNotStreaming) {
@@ -118,9 +118,7 @@ func (v *verifier) verifyAll(ctx context.Context) error {
 	} else {
 		v.tasks = selectTasks(v.outputs, v.Tables)
 	}
-	if v.Marked {
-		v.tasks = slices.DeleteFunc(v.tasks, func(t task) bool { return v.outputs[t.outputID] != nil && v.checkpoint.marks[t.outputID] == nil })
-	}
+	v.tasks = slices.DeleteFunc(v.tasks, func(t task) bool { return !v.selectsState(t.outputID) })
 	for i, t := range v.tasks {
 		v.meter.startOutput(t.result, i+1, len(v.tasks))
 		if err := v.runTask(ctx, t, nil); err != nil {
@@ -129,6 +127,19 @@ func (v *verifier) verifyAll(ctx context.Context) error {
 		v.report.Results = append(v.report.Results, t.result)
 	}
 	return nil
+}
+
+// selectsState applies Options.Marked and Options.Unverified. The task of an unknown table remains, and is reported.
+func (v *verifier) selectsState(id outputID) bool {
+	output, marked := v.outputs[id], v.checkpoint.isMarked(id)
+	switch {
+	case output == nil:
+	case v.Marked:
+		return marked
+	case v.Unverified:
+		return !marked && len(v.checkpoint.marks[id]) > 0 && output.Refusal == ""
+	}
+	return true
 }
 
 // selectTasks returns the tasks for the named tables, or for all if there are no names.

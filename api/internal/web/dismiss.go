@@ -28,6 +28,9 @@ func (h *handler) serveDismissal(w http.ResponseWriter, r *http.Request) {
 	}
 	d := view.Dismissal{Reason: mark.Reason(parameter(r, "reason")), Through: mark.Serial(through), All: parameter(r, "all") == "true"}
 	shown := detail.Marks.Group(d.Reason).Newest
+	if !d.Reason.IsDamage() && detail.Unverified != nil {
+		shown = detail.Unverified.Newest
+	}
 	i := slices.IndexFunc(shown, func(m status.Mark) bool { return d.All || m.Serial == d.Through })
 	switch {
 	case i < 0:
@@ -49,9 +52,9 @@ func (h *handler) dismiss(w http.ResponseWriter, r *http.Request, selected mark.
 	switch {
 	case problem != nil:
 		h.writeFailure(w, r, view.Failure{Status: problem.Code, Message: problem.Message})
-	case json.Unmarshal(body, &response) != nil || len(response.Cleared) == 0:
+	case json.Unmarshal(body, &response) != nil || response.Count(selected.Reason) == 0:
 		h.writeFailure(w, r, view.Failure{Status: http.StatusConflict, Message: marksChanged})
 	default:
-		h.redirectWithResult(w, r, view.ConnectorURL(name), result{Dismissed: len(response.Cleared)}, successLifetime)
+		h.redirectWithResult(w, r, view.ConnectorURL(name), result{Dismissed: response.Count(selected.Reason)}, successLifetime)
 	}
 }

@@ -22,9 +22,24 @@ func Marks(s *status.MarkSummary) string {
 	return "topics may differ from their tables: " + strings.Join(parts, ", ")
 }
 
+// Unverified describes a connector's unverified topics in a clause, which its command can follow.
+func Unverified(s *status.UnverifiedSummary) string {
+	text := s.Newest[0].Output.String() + " is unverified"
+	if s.Count > 1 {
+		text = s.Newest[0].Output.String() + " and " + Plural(s.Count-1, "more topic") + " are unverified"
+	}
+	if s.Unverifiable != "" {
+		text += ", and cannot be verified (" + s.Unverifiable + ")"
+	}
+	return text
+}
+
 // Fix returns the instructions that end a mark, in order. Each text precedes its command, if there is one.
 func Fix(m status.Mark) []mark.Step {
-	refusal := "cdcd verify cannot repair it (" + m.Refusal() + ")"
+	refusal, action := "cdcd verify cannot repair it ("+m.Refusal()+")", "Repair it"
+	if !m.Reason.IsDamage() {
+		refusal, action = "cdcd cannot verify it ("+m.Refusal()+")", "Verify it"
+	}
 	var text string
 	switch remedy := m.Remedy(); {
 	case len(m.Steps) > 0 && remedy == mark.ByDismissal:
@@ -32,15 +47,19 @@ func Fix(m status.Mark) []mark.Step {
 		return []mark.Step{{Text: refusal + ". " + first.Text + ":", Command: first.Command}, {Text: "Then check its consumers, and dismiss the mark:", Command: m.Fix}}
 	case len(m.Steps) > 0:
 		steps := []mark.Step{{Text: refusal + " until you follow these steps:"}}
-		for i, s := range append(slices.Clip(m.Steps), mark.Step{Text: "Repair it", Command: m.Fix}) {
+		for i, s := range append(slices.Clip(m.Steps), mark.Step{Text: action, Command: m.Fix}) {
 			if s.Text = strconv.Itoa(i+1) + ". " + s.Text; s.Command != "" {
 				s.Text += ":"
 			}
 			steps = append(steps, s)
 		}
 		return steps
-	case remedy == mark.ByRepair:
-		text = "Repair it:"
+	case m.Waits:
+		text = "Approve its repair:"
+	case remedy == mark.ByRepair, remedy == mark.ByVerification:
+		text = action + ":"
+	case !m.Reason.IsDamage():
+		text = refusal + ". Dismiss it:"
 	case remedy == mark.ByDeletes:
 		text = "An ordinary repair does not end it (" + m.Refusal() + "). Delete all keys that have no row:"
 	case remedy == mark.BySnapshot:

@@ -61,7 +61,7 @@ func (b *Board) Detail(ctx context.Context, name string) (d status.Detail, found
 	wg.Wait()
 	d = status.Detail{
 		Summary: r.overview.Connectors[i], Activity: c.activity, Time: r.overview.Time, Stale: cmp.Or(r.overview.Stale, c.failure),
-		Position: o.Position, File: c.definition.File, Links: o.listLinks(c.definition), Marks: o.Marks, DeadLetters: o.DeadLetters,
+		Position: o.Position, File: c.definition.File, Links: o.listLinks(c.definition), Marks: o.Marks, Unverified: o.Unverified, DeadLetters: o.DeadLetters,
 		Setup: c.definition.Setup, Topics: b.cluster.Topics(name), Archive: o.describeArchive(),
 	}
 	if isFinalized {

@@ -18,7 +18,8 @@ type Detail struct {
 	Topics  []string      // the topics that the connector has written to, sorted
 	Archive *ArchiveRange // nil if there is no archive, or its range is unknown
 
-	Marks       *MarkSummary // nil if there are none
+	Marks       *MarkSummary       // nil if there are none
+	Unverified  *UnverifiedSummary // likewise
 	DeadLetters int64
 
 	Verifications *Verifications // nil until the cluster is finalized

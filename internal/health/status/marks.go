@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 
+	"cdcd/internal/base/message"
 	"cdcd/internal/mark"
 	"cdcd/internal/verify/repair"
 )
@@ -16,17 +18,28 @@ type Mark struct {
 
 	Fix   string      `json:"fix"`
 	Steps []mark.Step `json:"steps,omitempty"` // they precede Fix
+	// Waits means that the repair waits for the approval that Fix gives.
+	Waits bool `json:"waits,omitempty"`
 }
 
 // addFix chooses the command that clears m. Other connectors can start or stop writing to its topic at
 // any time, so that refusal is not stored.
 func addFix(connector string, m mark.Mark, writers repair.Writers) Mark {
-	if m.Unverifiable == "" {
+	if m.Unverifiable == "" && m.Reason.IsDamage() {
 		m.Unverifiable = writers.ExplainShared(connector, m.Topic)
 	}
-	fixed := Mark{m, m.FixCommand(connector), m.Steps(connector)}
+	fixed := Mark{Mark: m, Fix: m.FixCommand(connector), Steps: m.Steps(connector)}
 	fixed.Topic, fixed.Truncated = "", false // not a part of the REST API
 	return fixed
+}
+
+// OfferApprovals replaces the command of each mark whose repair waits for approval.
+func OfferApprovals(connector string, marks []Mark, set *mark.Set) {
+	for i, m := range marks {
+		if m.Remedy() == mark.ByRepair && set.RepairWaits(m.Output) {
+			marks[i].Fix, marks[i].Waits = "cdcd marks approve "+message.ShellWord(connector), true
+		}
+	}
 }
 
 // MarkList is the body of GET /connectors/NAME/marks.
@@ -35,15 +48,39 @@ type MarkList struct {
 	Through mark.Serial `json:"through"` // the newest cause in Marks
 	// Volatile means that the cluster is not finalized, so a restart of the connector loses its marks.
 	Volatile bool `json:"volatile,omitempty"`
+
+	// Unverified has the unverified outputs without a mark, and Superseded those with one. The latter
+	// are not shown, but their causes still explain the writes of a repair.
+	Unverified []Mark `json:"unverified,omitempty"`
+	Superseded []Mark `json:"superseded,omitempty"`
 }
 
 // ListMarks adds the fixes to a connector's marks.
 func ListMarks(connector string, marks []mark.Mark, writers repair.Writers) MarkList {
-	list := MarkList{Marks: make([]Mark, len(marks)), Through: 1} // a dismissal through 0 would include later causes
-	for i, m := range marks {
-		list.Marks[i], list.Through = addFix(connector, m, writers), max(list.Through, m.Serial)
+	list := MarkList{Marks: []Mark{}, Through: 1} // a dismissal through 0 would include later causes
+	marked := findMarked(slices.Values(marks))
+	for _, m := range marks {
+		switch fixed := addFix(connector, m, writers); {
+		case m.Reason.IsDamage():
+			list.Marks, list.Through = append(list.Marks, fixed), max(list.Through, m.Serial)
+		case marked[m.Output]:
+			list.Superseded = append(list.Superseded, fixed)
+		default:
+			list.Unverified = append(list.Unverified, fixed)
+		}
 	}
 	return list
+}
+
+// findMarked returns the outputs that have a mark other than [mark.Unverified].
+func findMarked(marks iter.Seq[mark.Mark]) map[mark.Output]bool {
+	marked := map[mark.Output]bool{}
+	for m := range marks {
+		if m.Reason.IsDamage() {
+			marked[m.Output] = true
+		}
+	}
+	return marked
 }
 
 // MarkSummary describes a connector's marks. Its size does not grow with their number.
@@ -80,6 +117,9 @@ const maxGroupMarks = 3
 func SummarizeMarks(connector string, set *mark.Set, writers repair.Writers) *MarkSummary {
 	var groups []MarkGroup
 	for m := range set.All() {
+		if !m.Reason.IsDamage() {
+			continue
+		}
 		i := slices.IndexFunc(groups, func(g MarkGroup) bool { return g.Reason == m.Reason })
 		if i < 0 {
 			i, groups = len(groups), append(groups, MarkGroup{Reason: m.Reason})
@@ -95,6 +135,7 @@ func SummarizeMarks(connector string, set *mark.Set, writers repair.Writers) *Ma
 		for i, m := range g.Newest {
 			g.Newest[i] = addFix(connector, m.Mark, writers)
 		}
+		OfferApprovals(connector, g.Newest, set)
 	}
 	slices.SortFunc(groups, func(a, b MarkGroup) int { return cmp.Compare(a.Reason, b.Reason) })
 	return s
@@ -141,4 +182,15 @@ func (r ClearRequest) Validate() error {
 // ClearResponse is the response to a [ClearRequest].
 type ClearResponse struct {
 	Cleared []mark.Key `json:"cleared"`
+}
+
+// Count returns the number of cleared marks for a request's reason. It omits the unverified states that
+// have ended with them.
+func (r ClearResponse) Count(reason mark.Reason) (n int) {
+	for _, key := range r.Cleared {
+		if key.Reason.IsDamage() == reason.IsDamage() {
+			n++
+		}
+	}
+	return n
 }

@@ -58,7 +58,7 @@ type Verification struct {
 	Time   time.Time   `json:"time,omitzero"` // when the last one finished; zero if there was none
 	// Error is the reason why a later attempt failed. cdcd retries it.
 	Error string `json:"error,omitempty"`
-	// Queued means that a request or a mark causes a run. Next is the earliest start of the next run.
+	// Queued means that a request, a mark or the state "unverified" causes a run. Next is the earliest start of the next run.
 	Queued bool        `json:"queued,omitempty"`
 	Next   time.Time   `json:"next,omitzero"`
 	Wait   *RepairWait `json:"wait,omitempty"`

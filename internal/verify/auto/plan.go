@@ -15,6 +15,7 @@ const (
 	quietPeriod = 20 * time.Second // exceeds the interval at which a recurring cause is recorded
 	maxDelay    = 45 * time.Second
 	// These apply instead if DDL continues after a run, so that the second run follows the migration.
+	// They also apply to an output that is only unverified.
 	migrationQuietPeriod = 45 * time.Second
 	migrationMaxDelay    = 10 * time.Minute
 )
@@ -39,7 +40,8 @@ const (
 type trigger int
 
 const (
-	none trigger = iota
+	none    trigger = iota
+	byDoubt         // the output is unverified
 	bySchedule
 	byRequest
 	byMark
@@ -53,17 +55,25 @@ type situation struct {
 	record
 
 	marks []mark.Mark
-	// marked is when the oldest unhandled cause was noticed, and known when the output joined the schedule.
-	marked, known time.Time
-	changed       time.Time // when the table of a waiting repair last changed, or zero
+	noticed
+	known   time.Time // when the output joined the schedule
+	changed time.Time // when the table of a waiting repair last changed, or zero
+}
+
+// noticed holds the times at which the oldest unhandled cause was noticed: of a mark, and of the state "unverified".
+type noticed struct{ marked, unverified time.Time }
+
+func isDamage(m mark.Mark) bool { return m.Reason.IsDamage() }
+
+// isHandled reports whether no run with the given identity can clear m.
+func (r *record) isHandled(m mark.Mark, identity string) bool {
+	h := r.Handled
+	return m.Unverifiable != "" || h.Identity == identity && (m.Serial <= h.Through || m.Serial == h.Own)
 }
 
 // listUnhandled returns the marks that a run with the given identity could clear.
 func (s *situation) listUnhandled(identity string) []mark.Mark {
-	h := s.Handled
-	return slices.DeleteFunc(slices.Clone(s.marks), func(m mark.Mark) bool {
-		return m.Unverifiable != "" || h.Identity == identity && (m.Serial <= h.Through || m.Serial == h.Own)
-	})
+	return slices.DeleteFunc(slices.Clone(s.marks), func(m mark.Mark) bool { return s.isHandled(m, identity) })
 }
 
 // isHalted reports whether only an operator's request starts a repair.
@@ -71,7 +81,9 @@ func (r *record) isHalted() bool { return r.Stalls >= maxStalls }
 
 // needsOperator reports whether the output has a mark that the next run is not expected to clear.
 func (s *situation) needsOperator(identity string) bool {
-	return len(s.marks) > 0 && (s.Wait != nil || s.Error != "" || s.Last.Reason != "" || len(s.listUnhandled(identity)) < len(s.marks))
+	return slices.ContainsFunc(s.marks, func(m mark.Mark) bool {
+		return isDamage(m) && (s.Wait != nil || s.Error != "" || s.Last.Reason != "" || s.isHandled(m, identity))
+	})
 }
 
 // plan holds the times at which each trigger starts a run. A time is zero if its trigger does not apply.
@@ -86,17 +98,37 @@ func (s *situation) makePlan(policy repair.Policy, identity string) plan {
 	if policy.Interval > 0 {
 		p.due[bySchedule] = nextSlot(s.Output, policy.Interval, latest(s.Time, s.known))
 	}
-	if causes := s.listUnhandled(identity); policy.Auto && len(causes) > 0 && !s.isHalted() {
+	switch causes := s.listUnhandled(identity); {
+	case !policy.Auto, len(causes) == 0, s.isHalted():
+	case slices.ContainsFunc(causes, isDamage):
 		p.due[byMark] = s.planRepair(causes)
+	default:
+		p.due[byDoubt] = s.planVerification(causes[0])
 	}
 	return p
+}
+
+// isQueued reports whether a mark or the state "unverified" starts a run.
+func (p plan) isQueued() bool { return !p.due[byMark].IsZero() || !p.due[byDoubt].IsZero() }
+
+// planVerification waits for the end of a migration, because no damage is known.
+func (s *situation) planVerification(cause mark.Mark) time.Time {
+	due := earliest(cause.Time.Add(migrationQuietPeriod), s.unverified.Add(migrationMaxDelay))
+	if slices.Contains(s.Reasons, cause.Reason) {
+		return latest(due, s.Pause)
+	}
+	return due
 }
 
 func (s *situation) planRepair(causes []mark.Mark) time.Time {
 	var newest time.Time
 	recurs, migrates := true, s.marked.Before(s.Pause)
 	for _, m := range causes {
-		newest, recurs = latest(newest, m.Time), recurs && slices.Contains(s.Reasons, m.Reason)
+		newest = latest(newest, m.Time)
+		if !isDamage(m) { // further DDL only extends the quiet period
+			continue
+		}
+		recurs = recurs && slices.Contains(s.Reasons, m.Reason)
 		migrates = migrates && slices.Contains([]mark.Reason{mark.Values, mark.Removed, mark.Replaced, mark.Incomplete}, m.Reason)
 	}
 	quiet, limit := quietPeriod, maxDelay

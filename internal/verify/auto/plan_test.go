@@ -1,6 +1,7 @@
 package auto
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"testing"
@@ -25,14 +26,16 @@ func listRuns(reason func(second int) mark.Reason, duration time.Duration) (star
 		now := epoch.Add(time.Duration(second) * time.Second)
 		if r := reason(second); r != "" {
 			s.marks = append(slices.DeleteFunc(s.marks, func(m mark.Mark) bool { return m.Reason == r }), mark.Mark{Key: mark.Key{Reason: r}, Time: now})
-			if s.marked.IsZero() {
-				s.marked = latest(now, busy)
+			if r.IsDamage() {
+				s.marked = cmp.Or(s.marked, latest(now, busy))
+			} else {
+				s.unverified = cmp.Or(s.unverified, latest(now, busy))
 			}
 		}
-		if !now.Before(busy) && s.makePlan(repair.Policy{Auto: true}, "id").trigger(now) == byMark {
+		if !now.Before(busy) && s.makePlan(repair.Policy{Auto: true}, "id").trigger(now) != none {
 			starts, busy = append(starts, second), now.Add(duration)
 			s.pause(s.marks, now, busy)
-			s.marks, s.marked = nil, time.Time{}
+			s.marks, s.noticed = nil, noticed{}
 		}
 	}
 	return starts
@@ -49,14 +52,20 @@ func TestPlan_Repairs(t *testing.T) {
 		duration time.Duration
 		want     []int
 	}{
-		"one cause":        {every(mark.Values, 1, 1), time.Second, []int{20}},
-		"fast migration":   {every(mark.Values, 1, 10), time.Second, []int{29}},
-		"slow migration":   {every(mark.Values, 15, 10), time.Second, []int{45, 180}},
-		"slower migration": {every(mark.Values, 40, 10), time.Second, []int{20, 405}},
-		"separate causes":  {every(mark.Values, 600, 2), time.Second, []int{20, 620}},
-		"cascades":         {every(mark.Cascade, 1, 130), time.Second, []int{45, 91, 137}},
-		"cascades, slow":   {every(mark.Cascade, 1, 3600), 5 * time.Minute, []int{45, 1545, 3045}},
-		"another reason":   {func(s int) mark.Reason { return map[int]mark.Reason{0: mark.Cascade, 400: mark.Values}[s] }, 5 * time.Minute, []int{20, 420}},
+		"one cause":              {every(mark.Values, 1, 1), time.Second, []int{20}},
+		"fast migration":         {every(mark.Values, 1, 10), time.Second, []int{29}},
+		"slow migration":         {every(mark.Values, 15, 10), time.Second, []int{45, 180}},
+		"slower migration":       {every(mark.Values, 40, 10), time.Second, []int{20, 405}},
+		"separate causes":        {every(mark.Values, 600, 2), time.Second, []int{20, 620}},
+		"unverified":             {every(mark.Unverified, 1, 1), time.Second, []int{45}},
+		"unverified, migration":  {every(mark.Unverified, 30, 5), time.Second, []int{165}},
+		"unverified, constantly": {every(mark.Unverified, 30, 120), 5 * time.Minute, []int{600, 2100}},
+		"mixed migration": {func(s int) mark.Reason {
+			return map[int]mark.Reason{0: mark.Unverified, 40: mark.Values, 55: mark.Unverified}[s]
+		}, time.Second, []int{75}},
+		"cascades":       {every(mark.Cascade, 1, 130), time.Second, []int{45, 91, 137}},
+		"cascades, slow": {every(mark.Cascade, 1, 3600), 5 * time.Minute, []int{45, 1545, 3045}},
+		"another reason": {func(s int) mark.Reason { return map[int]mark.Reason{0: mark.Cascade, 400: mark.Values}[s] }, 5 * time.Minute, []int{20, 420}},
 		"reasons alternate": {func(s int) mark.Reason {
 			return map[int]mark.Reason{0: mark.Cascade, 400: mark.Values, 800: mark.Cascade}[s]
 		}, 5 * time.Minute, []int{20, 420, 1920}},
@@ -83,13 +92,32 @@ func TestPlan_MarksThatStartNoRun(t *testing.T) {
 		"manual":            {mark.Mark{Serial: 9}, "id", false, none},
 	} {
 		c.mark.Time = epoch
-		s := situation{record: seen, marks: []mark.Mark{c.mark}, marked: epoch}
+		s := situation{record: seen, marks: []mark.Mark{c.mark}, noticed: noticed{marked: epoch}}
 		if got := s.makePlan(repair.Policy{Auto: c.auto}, c.identity).trigger(epoch.Add(time.Minute)); got != c.want {
 			t.Errorf("%s: got trigger %d, want %d", name, got, c.want)
 		}
 		if got := s.needsOperator(c.identity); c.auto && got != (c.want == none) {
 			t.Errorf("%s: needsOperator returned %t", name, got)
 		}
+	}
+}
+
+func TestPlan_UnverifiedIsBackgroundWork(t *testing.T) {
+	doubt := mark.Mark{Key: mark.Key{Reason: mark.Unverified}, Time: epoch, Serial: 5}
+	s, later := situation{marks: []mark.Mark{doubt}, noticed: noticed{epoch, epoch}}, epoch.Add(time.Hour)
+	if p := s.makePlan(repair.Policy{Auto: true}, "id"); p.trigger(later) != byDoubt || !byDoubt.isBackground() || !p.due[bySchedule].IsZero() {
+		t.Errorf("got the plan %+v", p)
+	}
+	if next := s.makePlan(repair.Policy{}, "id").next(); !next.IsZero() {
+		t.Errorf("the manual mode starts a run at %s", next)
+	}
+	s.Handled = handled{Identity: "id", Through: 5}
+	if next := s.makePlan(repair.Policy{Auto: true}, "id").next(); !next.IsZero() {
+		t.Errorf("a state that a run has kept starts another at %s", next)
+	}
+	s.marks = append(s.marks, mark.Mark{Key: mark.Key{Reason: mark.Values}, Time: epoch, Serial: 6})
+	if s.needsOperator("id") {
+		t.Error("the state ends the suppression of the alert for a new mark")
 	}
 }
 

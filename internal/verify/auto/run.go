@@ -94,7 +94,7 @@ func (s *Scheduler) execute(ctx context.Context, j job, verifyOutput func(contex
 		zap.Int64("repaired", v.Repaired), zap.Duration("duration", time.Since(r.started)), zap.String("reason", omitFlagAdvice(v.Reason)))
 	if r.wait != nil {
 		log.Warn("a repair waits for approval", zap.String("reason", r.wait.Reason), zap.Int64("deletes", r.wait.Deletes), zap.Int64("writes", r.wait.Writes))
-		if len(s.cfg.Marks.MarksOf(j.output)) == 0 { // a wait ends with the marks
+		if !s.isMarked(j.output) { // a wait ends with the marks
 			s.cfg.Marks.Add(mark.Cause{Reason: mark.Verify, Outputs: []mark.Output{j.output}}, "a verification found outdated records")
 		}
 	}
@@ -163,7 +163,7 @@ func (r *run) recordResult(rec *record, through mark.Serial) {
 		return
 	}
 	rec.Handled = handled{Identity: r.cfg.Identity, Through: through}
-	if i := slices.IndexFunc(marks, func(m mark.Mark) bool { return m.Reason == mark.Verify }); i >= 0 && (r.wait != nil || r.report.Results[0].HasDifferences()) {
+	if i := slices.IndexFunc(marks, func(m mark.Mark) bool { return m.Reason == mark.Verify }); i >= 0 && (r.wait != nil || r.report.Results[0].SetsMark()) {
 		rec.Handled.Own = marks[i].Serial
 	}
 }

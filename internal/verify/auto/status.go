@@ -68,7 +68,7 @@ func (s *Scheduler) List() (list status.VerificationList, ok bool) {
 		v := r.describe()
 		if i, found := surveyed.find(o); found {
 			p := surveyed.plans[i]
-			v.Queued, v.Next = v.Queued || !p.due[byMark].IsZero(), p.status.Next
+			v.Queued, v.Next = v.Queued || p.isQueued(), p.status.Next
 		}
 		list.Outputs = append(list.Outputs, v)
 	}

@@ -39,8 +39,9 @@ const surveyCost = 20
 type surveyor struct {
 	*Scheduler
 
-	last          *survey
-	marked, known map[mark.Output]time.Time // see situation
+	last    *survey
+	noticed map[mark.Output]noticed
+	known   map[mark.Output]time.Time // see situation
 
 	// These fields describe the last complete survey.
 	changes    uint64 // the result of [mark.Recorder.Changes]
@@ -56,21 +57,21 @@ func (s *surveyor) refresh(now time.Time) (_ *survey, outdated bool) {
 		return s.last, s.changes != changes
 	}
 	s.noteSharing(now)
-	since, marks := s.readScheduleStart(now), s.cfg.Marks.Len()
+	since, marks := s.readScheduleStart(now), countDamage(s.cfg.Marks.List())
 	var plans []outputPlan
 	watched := map[schema.ID]bool{}
 	if running := s.progress.Load(); running != nil {
 		watched[running.Output.Table] = true
 	}
 	if s.cfg.Policy.IsEnabled() || len(note.Verification.Names(s.cfg.Marks)) > 0 {
-		marked, known := map[mark.Output]time.Time{}, map[mark.Output]time.Time{}
+		causes, known := map[mark.Output]noticed{}, map[mark.Output]time.Time{}
 		for _, o := range s.listOutputs() {
 			at := s.observe(o, since, now)
-			marked[o], known[o], marks = at.marked, at.known, marks-len(at.marks)
+			causes[o], known[o], marks = at.noticed, at.known, marks-countDamage(at.marks)
 			plans = append(plans, s.planOutput(&at))
 			watched[o.Table] = watched[o.Table] || at.Wait != nil
 		}
-		s.marked, s.known = marked, known
+		s.noticed, s.known = causes, known
 	}
 	s.pruneRecords(now)
 	s.tables.retain(watched)
@@ -83,7 +84,7 @@ func (s *surveyor) refresh(now time.Time) (_ *survey, outdated bool) {
 func (s *surveyor) refreshOutput(o mark.Output, now time.Time) {
 	if i, found := s.last.find(o); found {
 		at, plans := s.observe(o, now, now), slices.Clone(s.last.plans)
-		s.marked[o], plans[i] = at.marked, s.planOutput(&at)
+		s.noticed[o], plans[i] = at.noticed, s.planOutput(&at)
 		s.publish(plans)
 	}
 }
@@ -94,7 +95,7 @@ func (v *survey) find(o mark.Output) (i int, found bool) {
 
 func (s *surveyor) planOutput(at *situation) outputPlan {
 	p := outputPlan{at.makePlan(s.cfg.Policy, s.cfg.Identity), at.describe(), at.needsOperator(s.cfg.Identity)}
-	p.status.Queued, p.status.Next = p.status.Queued || !p.due[byMark].IsZero(), p.next().UTC()
+	p.status.Queued, p.status.Next = p.status.Queued || p.isQueued(), p.next().UTC()
 	return p
 }
 
@@ -114,10 +115,17 @@ func (s *surveyor) publish(plans []outputPlan) {
 func (s *surveyor) observe(o mark.Output, since, now time.Time) situation {
 	r := s.load(o)
 	at := situation{record: r, marks: s.cfg.Marks.MarksOf(o), known: cmp.Or(s.known[o], now)}
-	if len(at.listUnhandled(s.cfg.Identity)) > 0 {
-		at.marked = cmp.Or(s.marked[o], now)
-		if at.marked.Before(r.Time) { // a run has ended since
-			at.marked = now
+	keepOrStart := func(earlier time.Time) time.Time {
+		if earlier.IsZero() || earlier.Before(r.Time) { // a run has ended since
+			return now
+		}
+		return earlier
+	}
+	for _, m := range at.listUnhandled(s.cfg.Identity) {
+		if isDamage(m) {
+			at.marked = keepOrStart(s.noticed[o].marked)
+		} else {
+			at.unverified = keepOrStart(s.noticed[o].unverified)
 		}
 	}
 	if s.last == nil { // frequent restarts must not postpone a run forever
@@ -131,16 +139,28 @@ func (s *surveyor) observe(o mark.Output, since, now time.Time) situation {
 	if !r.Gone.IsZero() {
 		s.update(o, func(r *record) { r.Gone = time.Time{} })
 	}
-	if r.Wait != nil && len(at.marks) == 0 { // they were dismissed
+	if r.Wait != nil && countDamage(at.marks) == 0 { // they were dismissed
 		at.Wait = nil
 		s.update(o, func(r *record) {
-			if len(s.cfg.Marks.MarksOf(o)) == 0 {
+			if !s.isMarked(o) {
 				r.Wait = nil
 			}
 		})
 	}
 	return at
 }
+
+func countDamage(marks []mark.Mark) (n int) {
+	for _, m := range marks {
+		if isDamage(m) {
+			n++
+		}
+	}
+	return n
+}
+
+// isMarked is false for an output that is only unverified.
+func (s *Scheduler) isMarked(o mark.Output) bool { return countDamage(s.cfg.Marks.MarksOf(o)) > 0 }
 
 // readScheduleStart returns the time since which the connector has a schedule, and stores it the first time.
 func (s *Scheduler) readScheduleStart(now time.Time) time.Time {

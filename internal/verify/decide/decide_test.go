@@ -37,6 +37,10 @@ func rekeyed(reason mark.Reason) option {
 	return with(mark.Mark{Key: mark.Key{Reason: reason}, KeyChanged: true})
 }
 
+func altered() option {
+	return with(mark.Mark{Key: mark.Key{Reason: mark.Unverified}, Altered: true})
+}
+
 func removals() option {
 	return with(mark.Mark{Key: mark.Key{Reason: mark.Cascade}, OnlyRemoves: true})
 }
@@ -123,11 +127,14 @@ func TestDecide(t *testing.T) {
 		mark.Values: {"run", "wait", "run"}, mark.Incomplete: {"wait", "run", "wait"}, mark.Cascade: {"wait", "wait", "run"},
 		mark.Target: {"run", "run", "run"}, mark.Skipped: {"run", "run", "run"}, mark.Replaced: {"run", "run", "run"},
 		mark.Removed: {"wait", "wait", "wait"}, mark.Verify: {"wait", "wait", "wait"}, mark.Source: {"wait", "wait", "wait"},
+		mark.Unverified: {"wait", "wait", "wait"},
 	} {
 		f(string(reason)+" overwrites", want[0]+" 0 0 101", "", Counts{Different: 101}, marked(reason))
 		f(string(reason)+" adds", want[1]+" 0 101 0", "", Counts{Missing: 101}, marked(reason))
 		f(string(reason)+" foreign keys", want[2]+" 0 0 101", "", Counts{Cascaded: 101}, marked(reason))
 	}
+	f("unverified after DDL", "run 0 0 900", "", Counts{Different: 450, Outdated: 450}, altered(), marked(mark.Verify))
+	f("adds after DDL", "wait 0 101 0", "max.writes", Counts{Missing: 101}, altered())
 	f("cascaded keys", "run 50 500 0", "", Counts{Extra: 50, Missing: 500}, marked(mark.Cascade), inKey)
 	f("at the write limit", "run 0 40 60", "", Counts{Missing: 40, Different: 60})
 	f("earlier writes", "wait 0 0 41", "max.writes, which allows 100 unexplained writes in 24 hours, of which 60", Counts{Different: 41}, func(s *Situation) { s.Guards.RecentWrites = 60 })
@@ -183,7 +190,7 @@ func TestDecide(t *testing.T) {
 }
 
 func TestKeeps_ClearsOnlyRefutedMarks(t *testing.T) {
-	const all = "[incomplete values removed replaced cascade skipped source target verify]"
+	const all = "[incomplete values removed replaced cascade skipped source target verify unverified]"
 	f := func(name, want string, m mark.Mark, found Counts, options ...option) {
 		t.Helper()
 		var cleared []mark.Reason
@@ -203,14 +210,14 @@ func TestKeeps_ClearsOnlyRefutedMarks(t *testing.T) {
 	f("unsettled", "[]", plain, Counts{Unsettled: 1})
 	f("outdated", "[incomplete removed cascade verify]", plain, Counts{Outdated: 1})
 	f("placeholder", "[incomplete removed]", plain, Counts{Incomparable: 1})
-	f("retention", "[values removed cascade verify]", plain, Counts{Expired: 1})
-	f("no_data", "[values removed cascade verify]", plain, Counts{Omitted: 1})
+	f("retention", "[values removed cascade verify unverified]", plain, Counts{Expired: 1})
+	f("no_data", "[values removed cascade verify unverified]", plain, Counts{Omitted: 1})
 	f("no_data, new keys", "[]", newKeys, Counts{Omitted: 1}, inKey)
-	f("no_data, foreign key in the key", "[values removed verify]", plain, Counts{Omitted: 1}, inKey)
+	f("no_data, foreign key in the key", "[values removed verify unverified]", plain, Counts{Omitted: 1}, inKey)
 	f("filtered or retained", all, newKeys, Counts{Retained: 1, Released: 1})
-	f("anonymous tombstones", "[incomplete values verify]", plain, Counts{Unattributed: 1})
-	f("null key", "[incomplete values verify]", plain, Counts{Keyless: 1})
-	f("null key, new keys", "[verify]", newKeys, Counts{Keyless: 1})
+	f("anonymous tombstones", "[incomplete values verify unverified]", plain, Counts{Unattributed: 1})
+	f("null key", "[incomplete values verify unverified]", plain, Counts{Keyless: 1})
+	f("null key, new keys", "[verify unverified]", newKeys, Counts{Keyless: 1})
 	f("only keys", "[removed verify]", plain, Counts{}, overridden, keysOnly)
 }
 
@@ -242,4 +249,22 @@ func TestKeeps_NamesRemedyThatWorks(t *testing.T) {
 	f("hidden in retained keys", mark.ByDeletes, Counts{Retained: 1}, hiding, func(s *Situation) { s.Topic.HiddenRemoved, s.Topic.CanDelete = 1, true })
 	f("hidden among moved keys", mark.ByRebuild, Counts{Retained: 1, Omitted: 1}, hiding, dismissed, inKey, overridden, func(s *Situation) { s.Topic.HiddenRemoved = 1 })
 	f("hidden in old deletes", mark.ByRebuild, Counts{StrandedDelete: 1}, hiding)
+}
+
+func TestCountUnreported_OneCauseHasOneMark(t *testing.T) {
+	f := func(name string, want int64, found Counts, options ...option) {
+		t.Helper()
+		if got := newSituation(found, options...).CountUnreported(); got != want {
+			t.Errorf("%s: got %d, want %d", name, got, want)
+		}
+	}
+	f("no mark", 3, Counts{Extra: 1, Different: 2, Outdated: 4})
+	f("earlier verification", 1, Counts{Extra: 1}, marked(mark.Verify))
+	f("truncate", 0, Counts{Truncated: 1, Extra: 2}, marked(mark.Removed))
+	f("truncate and a lost insert", 4, Counts{Truncated: 1, Missing: 4}, marked(mark.Removed))
+	f("cascade", 0, Counts{Extra: 1, Cascaded: 2}, marked(mark.Cascade))
+	f("a snapshot would hide the keys", 1, Counts{Extra: 1, Different: 2}, marked(mark.Values))
+	f("new keys", 0, Counts{FormerKey: 1, Missing: 1}, rekeyed(mark.Values))
+	f("unverified", 6, Counts{Different: 2, Outdated: 4, Incomparable: 8}, altered())
+	f("unverified beside a mark", 0, Counts{Different: 2, Outdated: 4}, altered(), marked(mark.Values))
 }

@@ -127,7 +127,11 @@ func MayStrandKeys(m mark.Mark) bool { return m.MayLackRows() }
 func (s *Situation) mayLackRows(m mark.Mark) bool { return m.MayLackRows() || s.movesKeys(m) }
 
 // mayKeepKeys reports whether the cause of m can leave a key without a row.
-func mayKeepKeys(m mark.Mark) bool { return !m.KeepsKeysValid() && m.Reason != mark.Verify }
+func mayKeepKeys(m mark.Mark) bool {
+	return !m.KeepsKeysValid() && m.Reason != mark.Verify && m.Reason.IsDamage()
+}
+
+func isUnverified(m mark.Mark) bool { return m.Reason == mark.Unverified }
 
 // explains returns the writes of which the cause of m explains any number.
 func (s *Situation) explains(m mark.Mark) Set {
@@ -143,15 +147,51 @@ func (s *Situation) explains(m mark.Mark) Set {
 			return SetOf(Cascaded) | Adds
 		}
 		return SetOf(Cascaded)
+	case mark.Unverified:
+		if m.Altered {
+			return Overwrites
+		}
 	case mark.Removed, mark.Source, mark.Verify:
 	}
 	return 0
 }
 
+// reports returns the differences that m already states, so that they need no mark [mark.Verify].
+func (s *Situation) reports(m mark.Mark) Set {
+	switch {
+	case m.Reason == mark.Verify, !m.Reason.IsDamage():
+		return 0
+	case m.Reason == mark.Source, m.KeyChanged:
+		return ^Set(0)
+	}
+	set := s.explains(m)
+	if mayKeepKeys(m) {
+		set |= Deletes
+	}
+	if m.Cause == mark.HidingEdit && !m.SnapshotRepairs() {
+		set |= SetOf(Revealing)
+	}
+	return set
+}
+
+// CountUnreported returns the number of differing keys that need the mark [mark.Verify], because no
+// other mark can have caused them. Outdated records count if the output is unverified.
+func (s *Situation) CountUnreported() int64 {
+	set := Differences
+	if s.hasMark(isUnverified) {
+		set |= SetOf(Outdated)
+	}
+	for _, m := range s.Marks {
+		set &^= s.reports(m)
+	}
+	return s.Found.Sum(set)
+}
+
 // concerns returns the classes whose keys may be an effect of m's cause, although they prove no difference.
 func (s *Situation) concerns(m mark.Mark) Set {
 	set := SetOf(Unsettled)
-	if s.explains(m).Has(Outdated) || m.Reason == mark.Source {
+	doubts := isUnverified(m) || m.Reason == mark.Verify && s.hasMark(isUnverified)
+	if s.explains(m).Has(Outdated) || m.Reason == mark.Source || doubts {
 		set |= SetOf(Outdated)
 	}
 	if m.Reason != mark.Removed && m.Reason != mark.Incomplete {

@@ -46,6 +46,7 @@ func (r *Renderer) Connector(p Page, d status.Detail, outcome Outcome) []byte {
 		h.Div(h.Class("charts"), rateChart().render(d.History, d.Time), lagChart().render(d.History, d.Time)),
 		setup(p, d),
 		g.If(!unfinished, progress),
+		unverified(p, d),
 		g.If(!isWaiting, verified),
 		deadLetters(d),
 		r.recentErrors(d.Errors, d.Time),

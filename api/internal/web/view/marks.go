@@ -29,30 +29,49 @@ func marks(p Page, d status.Detail) g.Node {
 	if d.Marks == nil {
 		return nil
 	}
-	dismiss := func(selected Dismissal, label string, children ...g.Node) g.Node {
-		return g.If(p.CanOperate, h.A(h.Class("button"), h.Href(selected.URL(d.Name)), g.Text(label), g.Group(children)))
-	}
 	return card("marks", "Topics that may differ from their tables", g.Map(d.Marks.Groups, func(group status.MarkGroup) g.Node {
-		more := group.Count - len(group.Newest)
-		return h.Ul(key(string(group.Reason)), h.Class("entries"),
-			g.Map(group.Newest, func(m status.Mark) g.Node {
-				return h.Li(key(m.Output.String()), h.Class("heading"),
-					h.Div(describeMark(m), g.Map(humanize.Fix(m), func(s mark.Step) g.Node { return h.P(text(s.Text+" "), g.If(s.Command != "", code(s.Command))) })),
-					dismiss(Dismissal{Reason: m.Reason, Through: m.Serial}, "Dismiss…",
-						h.Span(h.Class("visually-hidden"), text(fmt.Sprintf(" %s (%s)", m.Output, m.Reason)))),
-				)
-			}),
-			g.If(more > 0, h.Li(h.Class("heading"),
-				h.Div(h.B(text(formatCount(more)+" more with the reason "+string(group.Reason)+".")), g.Text(" List them: "), code("cdcd marks list "+shell.ShellWord(d.Name))),
-				dismiss(Dismissal{Reason: group.Reason, Through: group.Through, All: true}, "Dismiss all "+formatCount(group.Count)+"…"),
-			)),
-		)
+		return markGroup(p, d.Name, group, "cdcd marks list "+shell.ShellWord(d.Name))
 	}))
 }
 
+func unverified(p Page, d status.Detail) g.Node {
+	u := d.Unverified
+	if u == nil {
+		return nil
+	}
+	return card("unverified", "Unverified topics",
+		h.P(g.Text("No difference is known, but cdcd cannot prove these changes harmless. "), g.If(u.Count > 1, g.Group{g.Text("Run: "), code(u.Fix)})),
+		markGroup(p, d.Name, u.MarkGroup, "cdcd marks list "+shell.ShellWord(d.Name)+" --unverified"),
+	)
+}
+
+func markGroup(p Page, name string, group status.MarkGroup, listCommand string) g.Node {
+	dismiss := func(selected Dismissal, label string, children ...g.Node) g.Node {
+		return g.If(p.CanOperate, h.A(h.Class("button"), h.Href(selected.URL(name)), g.Text(label), g.Group(children)))
+	}
+	more := group.Count - len(group.Newest)
+	return h.Ul(key(string(group.Reason)), h.Class("entries"),
+		g.Map(group.Newest, func(m status.Mark) g.Node {
+			return h.Li(key(m.Output.String()), h.Class("heading"),
+				h.Div(describeMark(m), g.Map(humanize.Fix(m), func(s mark.Step) g.Node { return h.P(text(s.Text+" "), g.If(s.Command != "", code(s.Command))) })),
+				dismiss(Dismissal{Reason: m.Reason, Through: m.Serial}, "Dismiss…",
+					h.Span(h.Class("visually-hidden"), text(fmt.Sprintf(" %s (%s)", m.Output, m.Reason)))),
+			)
+		}),
+		g.If(more > 0, h.Li(h.Class("heading"),
+			h.Div(h.B(text(formatCount(more)+" more with the reason "+string(group.Reason)+".")), g.Text(" List them: "), code(listCommand)),
+			dismiss(Dismissal{Reason: group.Reason, Through: group.Through, All: true}, "Dismiss all "+formatCount(group.Count)+"…"),
+		)),
+	)
+}
+
 func describeMark(m status.Mark) g.Node {
+	health := status.Warning
+	if !m.Reason.IsDamage() {
+		health = status.Inactive
+	}
 	return g.Group{
-		h.P(h.Class("line"), h.B(text(m.Output.String())), badge(status.Warning, string(m.Reason)), h.Span(text(m.Cause))),
+		h.P(h.Class("line"), h.B(text(m.Output.String())), badge(health, string(m.Reason)), h.Span(text(m.Cause))),
 		h.P(h.Class("facts"), h.Span(g.Text(formatTime(m.Time))), fact("Position", m.Position)),
 	}
 }

@@ -145,7 +145,7 @@ func TestMarks_RenameWithinTopicAddsNoKeys(t *testing.T) {
 	r.mustRun("cdcd connectors pause " + r.name)
 	r.kafka.DeleteTopics(t, r.topic(r.name, "all"))
 	r.mustRun("cdcd connectors resume " + r.name)
-	r.AwaitMarks(r.name, "t_1 removed", "t_2 incomplete", "t_2 target", "t_2 verify")
+	r.AwaitMarks(r.name, "t_1 removed", "t_2 incomplete", "t_2 target")
 	r.command(r.name, "--marked", "--repair", "--yes").wait()
 	r.AwaitMarks(r.name, "t_1 removed")
 	r.wantRecords(r.name, "all", 3)

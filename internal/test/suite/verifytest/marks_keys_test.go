@@ -65,7 +65,7 @@ func TestMarks_RebuildAfterKeysMoved(t *testing.T) {
 	if n := r.countRecords(r.name, "retyped") + r.countRecords(r.name, "extended"); n != 4 {
 		t.Errorf("the topics have %d records, want 4", n)
 	}
-	for _, m := range r.AwaitMarks(r.name, append(marks, "extended verify")...).Marks {
+	for _, m := range r.AwaitMarks(r.name, marks...).Marks {
 		if len(m.Steps) != 3 || !strings.Contains(m.Steps[1].Text, r.topic(r.name, m.Output.Table.Name)) {
 			t.Fatalf("the mark lacks the steps of a rebuild: %+v", m)
 		}
@@ -74,7 +74,7 @@ func TestMarks_RebuildAfterKeysMoved(t *testing.T) {
 	r.mustRun("cdcd connectors pause " + r.name)
 	r.kafka.DeleteTopics(t, r.topic(r.name, "retyped"), r.topic(r.name, "extended"), r.topic(r.name, "grown"))
 	r.mustRun("cdcd connectors resume " + r.name)
-	r.AwaitMarks(r.name, append(marks, "extended verify", "retyped target", "extended target")...)
+	r.AwaitMarks(r.name, append(marks, "retyped target", "extended target")...)
 	r.verify(r.name, "--marked", "--repair", "--yes").want(0)
 	r.exec("UPDATE retyped SET note = 'x'", "DELETE FROM extended WHERE id = 1", "UPDATE grown SET note = 'x'")
 	r.verify(r.name).want(0)

@@ -61,7 +61,7 @@ func TestMarks_TopicOfTwoConnectors(t *testing.T) {
 	if code, body := f.Do(http.MethodPut, "/connectors/"+other+"/topics/reset"); code >= http.StatusBadRequest {
 		t.Fatal(body)
 	}
-	for _, m := range f.AwaitMarks(name, "rounded values", "truncated removed", "truncated verify", "own removed").Marks {
+	for _, m := range f.AwaitMarks(name, "rounded values", "truncated removed", "own removed").Marks {
 		if !strings.HasSuffix(m.Fix, "--marked --repair") {
 			t.Errorf("after the reset: %+v", m)
 		}

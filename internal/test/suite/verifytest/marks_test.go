@@ -182,7 +182,7 @@ func TestMarks_CauseAfterScanKeepsItsMark(t *testing.T) {
 	f.command(name, "--marked", "--repair", "--yes").wait().wantCode(4).wantOutput("resumed from", kept)
 
 	f.verify(name, "--marked").want(1, "child extra id=3")
-	f.AwaitMarks(name, "child cascade", "child verify")
+	f.AwaitMarks(name, "child cascade") // that mark already reports the extra key
 	f.verify(name, "--repair", "--yes").want(0)
 	f.command(name, "--marked").wait().wantCode(0).wantOutput("no marked topics")
 }

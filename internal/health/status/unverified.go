@@ -1,0 +1,63 @@
+package status
+
+import (
+	"cdcd/internal/base/message"
+	"cdcd/internal/mark"
+)
+
+// UnverifiedSummary describes the unverified outputs of a connector that have no mark. Its size does
+// not grow with their number.
+type UnverifiedSummary struct {
+	MarkGroup
+
+	// Fix is the command that ends the state. If the outputs need different commands, a dismissal comes last.
+	Fix string `json:"fix"`
+	// Unverifiable is set if Fix is not a verification, and is the reason of one output.
+	Unverifiable string `json:"unverifiable,omitempty"`
+}
+
+// SummarizeUnverified is like [SummarizeMarks] for the unverified outputs.
+func SummarizeUnverified(connector string, set *mark.Set) *UnverifiedSummary {
+	var marked map[mark.Output]bool
+	var next mark.Mark // the one whose remedy comes first
+	group := MarkGroup{Reason: mark.Unverified}
+	for m := range set.All() {
+		if m.Reason.IsDamage() {
+			continue
+		}
+		if marked == nil {
+			marked = findMarked(set.All())
+		}
+		if marked[m.Output] {
+			continue
+		}
+		if group.Count == 0 || precedes(m, next) {
+			next = m
+		}
+		group.add(m)
+	}
+	if group.Count == 0 {
+		return nil
+	}
+	for i, m := range group.Newest {
+		group.Newest[i] = addFix(connector, m.Mark, nil)
+	}
+	name := message.ShellWord(connector)
+	s := &UnverifiedSummary{group, "cdcd marks dismiss " + name + " --reason unverified", next.Unverifiable}
+	if steps := next.Steps(connector); len(steps) > 0 {
+		s.Fix = steps[0].Command
+	} else if next.Remedy() == mark.ByVerification {
+		s.Fix = "cdcd verify " + name + " --unverified"
+	}
+	return s
+}
+
+// precedes orders unverified outputs by their remedies, and then from new to old.
+func precedes(a, b mark.Mark) bool {
+	for _, remedy := range []mark.Remedy{mark.ByVerification, mark.ByRestart} {
+		if first := a.Remedy() == remedy; first != (b.Remedy() == remedy) {
+			return first
+		}
+	}
+	return a.Serial > b.Serial
+}
