@@ -2,8 +2,11 @@ package detect
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	"cdcd/connector/internal/routing"
@@ -65,14 +68,37 @@ func (c *keyChecker) check(t *schema.Table) {
 		c.checked.Store(o, true)
 		note.KeyDamaged.Of(o).Delete(c.marks)
 		now, noted := c.describe(t, o), note.KeyFormat.Of(o).Get(c.marks)
-		if now == (note.Format{}) || noted.Contains(now, t.Version) {
-			continue
+		switch {
+		case now == note.Format{}:
+		case max(noted.Sample, 1) != sampleVersion: // the digests are not comparable
+			c.store(o, note.Formats{Current: now})
+		case noted.Current.Matches(now):
+			noted.Current = now // the stored digests may be shortened
+			c.store(o, noted)
+		case !noted.Contains(now, t.Version):
+			if noted.Current.HasTopicOf(now) && !awaitsRepair {
+				c.marks.Add(mark.Cause{Reason: mark.Values, Outputs: []mark.Output{o}, Rekeys: true}, "the record keys have changed, as after an edit of the connector")
+			}
+			c.store(o, note.Formats{Current: now})
 		}
-		if noted.Current.Topic == now.Topic && !awaitsRepair {
-			c.marks.Add(mark.Cause{Reason: mark.Values, Outputs: []mark.Output{o}, Rekeys: true}, "the record keys have changed, as after an edit of the connector")
-		}
-		note.KeyFormat.Of(o).Set(c.marks, note.Formats{Current: now})
 	}
+}
+
+// sampleVersion must be incremented if describe returns other digests for the same records. Release 0.4
+// stores the digests of version 1 without a version.
+const sampleVersion = 1
+
+func (c *keyChecker) store(o mark.Output, f note.Formats) {
+	if c.marks.HasLevel5() {
+		f.Sample = sampleVersion
+	}
+	note.KeyFormat.Of(o).Set(c.marks, f)
+}
+
+// digest begins with the result of [routing.Digest], which release 0.4 stores.
+func digest(parts ...string) string {
+	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
+	return hex.EncodeToString(sum[:])
 }
 
 // follow applies DDL, which has its own marks. A definition is nil if no table has the name.
@@ -87,7 +113,7 @@ func (c *keyChecker) follow(id schema.ID, before, after *schema.Table) {
 			deleteKeyNotes(c.marks, o)
 		case before != nil && len(after.Columns) > 0:
 			if old, now := c.describe(before, o), c.describe(after, o); old != now && noted.Contains(old, before.Version) {
-				note.KeyFormat.Of(o).Set(c.marks, note.Formats{Current: now, Previous: old, Until: before.Version})
+				c.store(o, note.Formats{Current: now, Previous: old, Until: before.Version})
 			}
 		}
 	}
@@ -112,8 +138,8 @@ func (c *keyChecker) adopt(tables []*schema.Table) {
 	}
 	for _, t := range tables {
 		for _, o := range c.marks.Outputs(t.ID, mark.Values) {
-			if stored := note.KeyFormat.Of(o); existing[stored.Name] {
-				stored.Set(c.marks, note.Formats{Current: c.describe(t, o)})
+			if existing[note.KeyFormat.Of(o).Name] {
+				c.store(o, note.Formats{Current: c.describe(t, o)})
 			}
 		}
 	}
@@ -136,7 +162,7 @@ func (c *keyChecker) describe(t *schema.Table, o mark.Output) note.Format {
 	}
 	r := branches[0]
 	if r.Key == nil || r.Key.IsNull() {
-		return note.Format{Topic: routing.Digest(r.Topic)}
+		return note.Format{Topic: digest(r.Topic)}
 	}
 	parts := []string{c.sampleKey(r.Topic, r.Key.Schema), printSample(r.Key, row)}
 	for _, i := range layout.Columns(r.Key) {
@@ -145,7 +171,7 @@ func (c *keyChecker) describe(t *schema.Table, o mark.Output) note.Format {
 	if r.Partition != nil && !r.Partition.IsNull() {
 		parts = append(parts, samplePartitions(t, r.Partition, row)...)
 	}
-	return note.Format{Topic: routing.Digest(r.Topic), Keys: routing.Digest(parts...)}
+	return note.Format{Topic: digest(r.Topic), Keys: digest(parts...)}
 }
 
 func (c *keyChecker) describeContract(t *schema.Table, published *contract.Contract) note.Format {
@@ -161,7 +187,7 @@ func (c *keyChecker) describeContract(t *schema.Table, published *contract.Contr
 			parts = append(parts, t.Columns[columns[i]].Name)
 		}
 	}
-	return note.Format{Topic: routing.Digest(published.Topic), Keys: routing.Digest(parts...)}
+	return note.Format{Topic: digest(published.Topic), Keys: digest(parts...)}
 }
 
 // sampleKey returns a serialized key, or a substitute if it would contain an arbitrary schema id.

@@ -24,13 +24,17 @@ type keySessions struct {
 	tracker  *schema.Tracker
 	marks    *mark.Recorder
 	observer *Observer
+	level4   bool
 	*keyChecker
 }
 
 // newKeySessions creates the table, and writes a row.
 func newKeySessions(t *testing.T, properties ...string) *keySessions {
 	t.Helper()
-	s := &keySessions{t: t, tracker: schema.New()}
+	return (&keySessions{t: t, tracker: schema.New()}).begin(properties...)
+}
+
+func (s *keySessions) begin(properties ...string) *keySessions {
 	s.restart(properties...)
 	s.apply("CREATE TABLE t (id INT, at DATETIME(6), v INT NOT NULL UNIQUE, w INT NOT NULL UNIQUE, PRIMARY KEY (id, at))")
 	s.check(s.table())
@@ -47,7 +51,9 @@ func (s *keySessions) restart(properties ...string) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	s.marks = cmp.Or(s.marks, mark.NewRecorder(mark.Config{Scope: scope.New(&cfg), Logger: zap.NewNop(), Position: func() string { return "" }}))
+	s.marks = cmp.Or(s.marks, mark.NewRecorder(mark.Config{
+		Scope: scope.New(&cfg), Logger: zap.NewNop(), Position: func() string { return "" }, HasLevel5: func() bool { return !s.level4 },
+	}))
 	s.observer = New(s.t.Context(), Config{Marks: s.marks})
 	if err := s.observer.Begin(s.t.Context(), Session{Connector: &cfg}); err != nil {
 		s.t.Fatal(err)
@@ -69,6 +75,57 @@ func (s *keySessions) expectRow(t *schema.Table, want int) {
 	if s.check(t); s.marks.Len() != want {
 		s.t.Errorf("got the marks %v, want %d", s.marks.List(), want)
 	}
+}
+
+func (s *keySessions) readNote() string {
+	return s.marks.ReadNote(note.KeyFormat.Of(mark.Output{Table: s.table().ID}).Name)
+}
+
+// The two key formats of d.t8690 have the same digest of 16 bits.
+func TestKeyChecker_DigestCollision(t *testing.T) {
+	s := newKeySessions(t, "key.converter.schemas.enable", "true")
+	changes, err := s.tracker.Apply(schema.DDL{Database: "d", Statement: "CREATE TABLE t8690 (id INT PRIMARY KEY, v INT)"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	table := changes[0].Table
+	s.expectRow(table, 0)
+	before := s.describe(table, mark.Output{Table: table.ID})
+	s.restart()
+	if after := s.describe(table, mark.Output{Table: table.ID}); before.Keys[:4] != after.Keys[:4] {
+		t.Fatalf("the digests %s and %s no longer collide; choose another table name", before.Keys, after.Keys)
+	}
+	s.expectRow(table, 1)
+}
+
+func TestKeyChecker_Upgrade(t *testing.T) {
+	for want, edit := range [][]string{nil, {"key.converter.schemas.enable", "true"}} {
+		s := (&keySessions{t: t, tracker: schema.New(), level4: true}).begin()
+		if got := s.readNote(); got != "1608 2a9c" {
+			t.Errorf("got the note %q at level 4, want that of release 0.4", got)
+		}
+		before := s.table()
+		s.apply("ALTER TABLE t RENAME COLUMN id TO k")
+		s.level4 = false
+		s.restart(edit...)
+		if s.expectRow(s.table(), want); !strings.HasPrefix(s.readNote(), "1:1608") || len(s.readNote()) < 128 {
+			t.Errorf("got the note %q at level 5, want a version and full digests", s.readNote())
+		}
+		if edit == nil {
+			s.expectRow(before, 0) // a replay
+		}
+	}
+}
+
+func TestKeyChecker_OtherSampleVersion(t *testing.T) {
+	s := newKeySessions(t)
+	stored := note.KeyFormat.Of(mark.Output{Table: s.table().ID})
+	other := stored.Get(s.marks)
+	other.Sample, other.Current.Keys = sampleVersion+1, digest("another sample row")
+	stored.Set(s.marks, other)
+	s.expectRow(s.table(), 0)
+	s.restart("key.converter.schemas.enable", "true")
+	s.expectRow(s.table(), 1)
 }
 
 func TestKeyChecker_ForgetsDroppedTable(t *testing.T) {
@@ -143,10 +200,10 @@ func TestKeyChecker(t *testing.T) {
 		if s.check(s.table()); (s.marks.Len() > 0) != want {
 			t.Errorf("%q %q: got the marks %v", statement, edit, s.marks.List())
 		}
-		return s.marks.ReadNote(note.KeyFormat.Of(mark.Output{Table: s.table().ID}).Name)
+		return s.readNote()
 	}
-	if got := f(false, ""); got != "1608 2a9c" {
-		t.Errorf("the stored note has changed to %q, so an upgrade would mark every topic", got)
+	if got := f(false, ""); got != "1:1608e0c45f7322d38a4d6329ec9fa897149fc157d39374d87896d2b849682c25 2a9c46f08c9ea546a1c690a4e9965afc309a9481f345118fd3dab234f25a63e7" {
+		t.Errorf("the stored note has changed to %q; increment sampleVersion, or an upgrade marks every topic", got)
 	}
 	f(false, "ALTER TABLE t RENAME COLUMN id TO k")
 	f(false, "", "value.converter.schemas.enable", "false", "decimal.handling.mode", "string", "message.key.columns", "d.other:v")

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"strconv"
+	"strings"
 	"time"
 
 	"cdcd/event"
@@ -61,11 +62,24 @@ type Copy struct {
 	Relaxes   bool                           `json:"relaxes,omitempty"`   // a constraint was dropped, or not copied
 }
 
-// Format holds the digests of a topic's name and of sample keys. The zero value means unknown.
+// Format holds the hexadecimal digests of a topic's name and of sample keys. The zero value means unknown.
 type Format struct{ Topic, Keys string }
+
+// Matches reports whether the stored format s, whose digests may be shortened, describes f.
+func (s Format) Matches(f Format) bool { return s.HasTopicOf(f) && matchesDigest(s.Keys, f.Keys) }
+
+// HasTopicOf is like Matches, but ignores the keys.
+func (s Format) HasTopicOf(f Format) bool { return matchesDigest(s.Topic, f.Topic) }
+
+func matchesDigest(stored, full string) bool {
+	return strings.HasPrefix(full, stored) && (stored == "") == (full == "")
+}
 
 // Formats is the value of [KeyFormat].
 type Formats struct {
+	// Sample is the version of the sample keys. It needs level 5. A value without one is stored as in
+	// release 0.4, with digests of 16 bits.
+	Sample  int
 	Current Format
 	// Previous applies to the table versions up to Until, whose rows the stream may repeat. Until is 0
 	// unless DDL has changed the format.
@@ -75,31 +89,36 @@ type Formats struct {
 
 // Contains reports whether f is a known format of a table version.
 func (s Formats) Contains(f Format, v schema.Version) bool {
-	return f == s.Current || (s.Until > 0 && f == s.Previous && v <= s.Until)
+	return s.Current.Matches(f) || (s.Until > 0 && s.Previous.Matches(f) && v <= s.Until)
 }
 
-var storedFormats = regexp.MustCompile(`^([0-9a-f]*) ([0-9a-f]*)(?:;(\d+);([0-9a-f]*) ([0-9a-f]*))?$`)
+var storedFormats = regexp.MustCompile(`^(?:([1-9]\d{0,8}):)?([0-9a-f]*) ([0-9a-f]*)(?:;(\d+);([0-9a-f]*) ([0-9a-f]*))?$`)
 
 func asFormats() codec[Formats] {
-	encode := func(s Formats) string {
-		current := s.Current.Topic + " " + s.Current.Keys
-		if s.Until == 0 {
-			return current
+	encode := func(s Formats) (stored string) {
+		layout := "%.4s %.4s"
+		if s.Sample > 0 {
+			stored, layout = strconv.Itoa(s.Sample)+":", "%s %s"
 		}
-		return fmt.Sprintf("%s;%d;%s %s", current, s.Until, s.Previous.Topic, s.Previous.Keys)
+		stored += fmt.Sprintf(layout, s.Current.Topic, s.Current.Keys)
+		if s.Until > 0 {
+			stored += fmt.Sprintf(";%d;"+layout, s.Until, s.Previous.Topic, s.Previous.Keys)
+		}
+		return stored
 	}
 	decode := func(stored string) (Formats, bool) {
 		m := storedFormats.FindStringSubmatch(stored)
 		if m == nil {
 			return Formats{}, false
 		}
-		s := Formats{Current: Format{m[1], m[2]}}
-		if m[3] == "" {
+		s := Formats{Current: Format{m[2], m[3]}}
+		s.Sample, _ = strconv.Atoi(m[1]) // 0 if absent
+		if m[4] == "" {
 			return s, true
 		}
-		until, err := strconv.ParseUint(m[3], 10, 64)
+		until, err := strconv.ParseUint(m[4], 10, 64)
 		if until > 0 { // release 0.4 wrote 0 for a table whose definition was unknown, which has no rows to repeat
-			s.Previous, s.Until = Format{m[4], m[5]}, schema.Version(until)
+			s.Previous, s.Until = Format{m[5], m[6]}, schema.Version(until)
 		}
 		return s, err == nil
 	}
