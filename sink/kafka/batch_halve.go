@@ -75,7 +75,7 @@ func (b *batch) splitInHalf(records []byte, bufs *buffers) [2]*batch {
 	half := func(size int) *batch {
 		return &batch{
 			buf: bufs.get(headerSize + size)[:headerSize], interval: b.interval, opened: b.opened, base: b.base, latest: b.latest,
-			owner: b.owner, attempts: b.attempts, maybeWritten: b.maybeWritten, renewed: b.renewed,
+			owner: b.owner, minOffset: b.minOffset, attempts: b.attempts, maybeWritten: b.maybeWritten, renewed: b.renewed,
 		}
 	}
 	first, left := half(len(records)), records

@@ -103,6 +103,13 @@ func TestWatch_HiddenDamage(t *testing.T) {
 		c.write(t, 5)
 		c.expectOnce(t, causeTruncated)
 	})
+	inBothModes(t, "refilled by a halved batch", func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
+		t.Helper()
+		c.falsify(func(e *extent) { e.End += 5 })
+		fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Topic: "orders", Err: kerr.MessageTooLarge, Count: 1})
+		c.write(t, 10)
+		c.expect(t, causeTruncated)
+	})
 	inBothModes(t, "refilled by another producer", func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
 		t.Helper()
 		virtual.Sleep(time.Minute)
