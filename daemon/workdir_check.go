@@ -21,7 +21,6 @@ import (
 )
 
 const (
-	workBytesPerRow = 2 * 50    // a row and one record
 	tmpfsMagic      = 0x1021994 // the file system type on Linux
 	estimateTimeout = 10 * time.Second
 )
@@ -112,8 +111,8 @@ func reviewWorkSpace(path string, free, maxBytes int64, inMemory bool, largest t
 	add := func(fatal bool, format string, args ...any) {
 		found = append(found, event.Finding{Fatal: fatal, Text: fmt.Sprintf(format, args...)})
 	}
-	needed := largest.rows * workBytesPerRow
-	megabytes := (needed + 1e6 - 1) / 1e6
+	needed := spill.EstimateBytes(largest.rows, largest.rows) // the topic may not exist yet
+	megabytes := spill.Megabytes(needed)
 	if free <= spill.MinFreeBytes {
 		add(true, "%s has %d MB free, but needs more than 256 MB; free some space, or set verify.directory", path, free/1e6)
 	} else if needed > free-spill.MinFreeBytes {

@@ -27,7 +27,7 @@ type comparison struct {
 
 	path        string // the prefix of the checkpoints' file names
 	identity    string
-	quota       *spill.Quota  // may be nil
+	share       *spill.Share  // may be nil
 	bufferBytes int           // for each sorter
 	retryDelay  time.Duration // before the first retry of keys that changed
 
@@ -38,14 +38,14 @@ type comparison struct {
 
 func (c *comparison) newSorter() *spill.Sorter {
 	s := spill.New(filepath.Dir(c.path), c.bufferBytes)
-	s.Quota = c.quota
+	s.Share = c.share
 	return s
 }
 
 // openSorter is like [spill.Open] for one of the comparison's checkpoints.
 func (c *comparison) openSorter(suffix string, state any) (_ *spill.Sorter, resumed bool, _ error) {
 	s, resumed, err := spill.Open(c.path+suffix, c.identity, c.bufferBytes, state)
-	s.Quota = c.quota
+	s.Share = c.share
 	return s, resumed, err
 }
 

@@ -10,6 +10,7 @@ import (
 	"cdcd/internal/mark"
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/decide"
+	"cdcd/internal/verify/spill"
 )
 
 // sorterBytes is the buffer of each sorter. At most three are full at the same time.
@@ -62,7 +63,9 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 		},
 	}
 	if u := v.Unattended; u != nil {
-		c.bufferBytes, c.quota, r.table.pace = unattendedSorterBytes, u.Quota, u.Pace
+		c.bufferBytes, r.table.pace = unattendedSorterBytes, u.Pace
+		c.share = u.Quota.Open(spill.Job{Dir: v.dir, Name: hashStrings(v.Config.Name, filepath.Base(c.path)), Version: v.Identity})
+		defer c.share.Close()
 	}
 	if output.Filtered {
 		c.findExisting = r.table.FindExisting

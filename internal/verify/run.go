@@ -15,6 +15,7 @@ import (
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/repair"
 	"cdcd/internal/verify/rows"
+	"cdcd/internal/verify/spill"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/source"
@@ -78,6 +79,9 @@ func Run(ctx context.Context, options Options) (*Report, error) {
 	defer v.disconnect()
 	v.dir = dir.Name()
 	if err := v.run(ctx); err != nil {
+		if LacksSpace(err) { // the files would only obstruct other runs
+			_ = os.RemoveAll(v.dir) // they expire otherwise
+		}
 		_ = os.Remove(v.dir) // succeeds if there is no checkpoint
 		if ctx.Err() == nil && len(v.report.Results) > 0 {
 			v.Timeout = min(v.Timeout, timeoutAfterFailure)
@@ -87,6 +91,12 @@ func Run(ctx context.Context, options Options) (*Report, error) {
 	}
 	v.updateMarks(ctx)
 	return &v.report, os.RemoveAll(v.dir)
+}
+
+// LacksSpace reports whether a run has failed because it does not fit Unattended.Quota.
+func LacksSpace(err error) bool {
+	_, ok := errors.AsType[*spill.SpaceError](err)
+	return ok
 }
 
 func (v *verifier) run(ctx context.Context) error {

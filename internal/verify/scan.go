@@ -137,6 +137,9 @@ func (c *comparison) scan(ctx context.Context, state *scanState, rows, records *
 	if err != nil {
 		return err
 	}
+	if err := c.claimSpace(ctx, max(estimate, state.Table.Rows)); err != nil {
+		return err
+	}
 	if state.Topic.Position == nil {
 		state.Topic.Position = c.topic.startOffsets()
 	}

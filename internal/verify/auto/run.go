@@ -75,6 +75,9 @@ func (s *Scheduler) execute(ctx context.Context, j job, verifyOutput func(contex
 	switch stalled := r.unsettled.Load() && errors.Is(context.Cause(ctx), errStalled); {
 	case err != nil && ctx.Err() != nil && !stalled:
 		return
+	case j.trigger == byDoubt && verify.LacksSpace(err):
+		r.skip(log, omitFlagAdvice(err.Error()))
+		return
 	case err != nil:
 		s.cfg.Metrics.Runs.WithLabelValues(failed).Inc()
 		text := omitFlagAdvice(err.Error())
@@ -83,7 +86,7 @@ func (s *Scheduler) execute(ctx context.Context, j job, verifyOutput func(contex
 		}
 		log.Warn("a verification failed", zap.String("error", text), zap.String("stack", stack))
 		s.update(j.output, func(rec *record) { r.recordFailure(rec, text, stalled) })
-		if r.before.Attempts%2 == 1 { // a checkpoint can be the cause, or occupy the disk
+		if r.before.Attempts%2 == 1 { // a checkpoint can be the cause
 			_ = verify.RemoveCheckpoints(s.cfg.Node.workDir(j.trigger.isBackground()), s.cfg.Connector) // the next run reports an error
 		}
 		return
@@ -99,6 +102,18 @@ func (s *Scheduler) execute(ctx context.Context, j job, verifyOutput func(contex
 		}
 	}
 	s.update(j.output, func(rec *record) { r.recordResult(rec, v.Through) })
+}
+
+// skip leaves an output unverified, with a notice instead of a failure. A retry reads only the estimates.
+func (r *run) skip(log *zap.Logger, reason string) {
+	if r.before.Last.Verdict != repair.Skipped {
+		r.cfg.Metrics.Runs.WithLabelValues(string(repair.Skipped)).Inc()
+		log.Info("skipped the verification of an unverified topic", zap.String("reason", reason))
+	}
+	r.update(r.output, func(rec *record) {
+		rec.Last, rec.Error = repair.Summary{Verdict: repair.Skipped, Reason: mark.Clip(reason)}, ""
+		rec.backOff(r.started, time.Now().UTC())
+	})
 }
 
 func (r *run) showProgress(p verify.Progress) {

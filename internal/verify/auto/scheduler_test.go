@@ -18,6 +18,7 @@ import (
 	"cdcd/internal/mark"
 	"cdcd/internal/test/env/virtual"
 	"cdcd/internal/verify/repair"
+	"cdcd/internal/verify/spill"
 	"cdcd/schema"
 )
 
@@ -123,4 +124,17 @@ func TestPacer_WaitsUntilConnectorHasCaughtUp(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestExecute_SkipsUnverifiedOutputThatDoesNotFit(t *testing.T) {
+	counter := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "c"}, []string{"label"})
+	for by, fails := range map[trigger]bool{byDoubt: false, bySchedule: true, byMark: true} {
+		node, o := NewNode(NodeConfig{WorkDir: t.TempDir(), MaxBytes: 1e6}), outputNamed("t")
+		s := New(Config{Host: Host{Node: node}, Marks: mark.NewRecorder(mark.Config{Scope: changeTopics{}}), Logger: zap.NewNop(), Metrics: NewMetrics(counter, counter)})
+		s.execute(t.Context(), job{o, by}, func(context.Context, *run) error { return node.quota.Open(spill.Job{Dir: node.WorkDir}).Claim(2e6) })
+		r := s.load(o)
+		if (r.Error != "") != fails || !strings.Contains(r.Error+r.Last.Reason, "verify.megabytes") || r.Retry.IsZero() || !r.Time.IsZero() {
+			t.Errorf("trigger %d: got %+v", by, r)
+		}
+	}
 }

@@ -27,7 +27,7 @@ func Merge(ctx context.Context, visit func(entry []byte) error, sorters ...*Sort
 		}
 	}
 	merged := New(sorters[0].dir, 0)
-	merged.Quota = sorters[0].Quota
+	merged.Share = sorters[0].Share
 	defer merged.Close()
 	for len(sources) > maxSources {
 		n := min(maxSources, len(sources)-maxSources+1)

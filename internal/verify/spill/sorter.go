@@ -13,9 +13,9 @@ import (
 
 // Sorter collects entries. It is not safe for concurrent use.
 type Sorter struct {
-	Quota *Quota // may be nil
+	Share *Share // may be nil
 
-	unnamed int64 // the bytes that Quota counts for a temporary sorter
+	unnamed int64 // the bytes that Share counts for a temporary sorter
 	dir     string
 	path    string // empty for a temporary sorter
 	aead    cipher.AEAD
@@ -63,7 +63,7 @@ func (s *Sorter) Close() {
 	if s.file != nil {
 		_ = s.file.Close() // Open detects a failed write.
 	}
-	s.Quota.addUnnamed(-s.unnamed)
+	s.Share.addUnnamed(-s.unnamed)
 	s.file, s.runs, s.count, s.data, s.index, s.unnamed = nil, nil, 0, nil, nil, 0
 }
 
@@ -147,12 +147,12 @@ func (s *Sorter) appendRun(entries source) error {
 
 func (s *Sorter) writeBlock(block []byte, offset int64) (int, error) {
 	n := int64(len(block))
-	if err := s.Quota.reserve(n); err != nil {
+	if err := s.Share.reserve(n); err != nil {
 		return 0, err
 	}
 	if s.path == "" {
 		s.unnamed += n
-		s.Quota.addUnnamed(n)
+		s.Share.addUnnamed(n)
 	}
 	return s.file.WriteAt(block, offset)
 }

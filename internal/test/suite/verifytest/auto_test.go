@@ -247,7 +247,6 @@ func TestAuto_FailureDoesNotStopStream(t *testing.T) {
 	name := f.addConnector("a", nil)
 	f.Write("cdcd.yaml", f.Read("cdcd.yaml")+"\nverify: {megabytes: 1}\n")
 	f.start()
-	f.Configure(name, f.properties(name, map[string]string{"cdcd.snapshot.max.rows.per.second": "20000"})) // a fast scan stays in memory
 	f.Until(time.Minute, "the request is accepted", func() bool {
 		code, _ := f.Post("/connectors/"+name+"/verifications", "")
 		return code < http.StatusMultipleChoices
@@ -256,6 +255,9 @@ func TestAuto_FailureDoesNotStopStream(t *testing.T) {
 	f.Until(time.Minute, "the verification fails", func() bool { list, _ = f.Verifications(name); return list.Failing == 1 })
 	if e := list.Outputs[0].Error; !strings.HasSuffix(e, "increase verify.megabytes in cdcd.yaml") || !list.Outputs[0].Time.IsZero() {
 		t.Errorf("got %+v", list.Outputs[0])
+	}
+	if strings.Contains(list.Outputs[0].Error, "cannot write") {
+		t.Errorf("the scan has started: %s", list.Outputs[0].Error)
 	}
 	f.exec("DELETE FROM items WHERE id = 1")
 	f.awaitCommit(name)
