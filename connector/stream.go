@@ -13,6 +13,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/advice"
+	"cdcd/connector/internal/detect"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/layout"
 	"cdcd/event"
@@ -149,11 +150,12 @@ func (s *session) streamConfig(info source.ServerInfo, verified *atomic.Bool, co
 
 // snapshotPipeline configures the pipeline for a snapshot's rows.
 func (s *session) snapshotPipeline(src Source) pipeline.Config {
+	placeholders := detect.NewPlaceholders(s.marks, s.info)
 	p := pipeline.Config{
 		Source: src, Encoder: s.encoder, Sink: s.out.sink, Metrics: snapshotPipelineMetrics{pipelineMetrics{s.deps.Metrics}}, State: s.at.state,
 		Workers: s.deps.Workers, QueueBytes: s.cfg.QueueBytes, Atomic: s.out.guarantee.StoresState(), EventIDs: s.cfg.EventIDs, Revisions: s.revisionSettings(),
 		Version: s.at.tracker.Version, StoreTables: s.out.storeTables, Capture: s.cfg.Filter.Table, Restart: snapshot.ErrOld,
-		Marks: s.marks, OnPlan: s.out.causes.FirstRecord, BeforeDelivery: s.out.causes.PostponedCheck(),
+		Marks: s.marks, OnPlan: s.out.causes.FirstRecord, OnPlaceholders: placeholders.Observe, BeforeDelivery: s.out.causes.PostponedCheck(),
 	}
 	if len(s.cfg.Format.Contracts) > 0 {
 		p.Contracts = &pipeline.Contracts{HasChangeTopic: s.cfg.Filter.HasChangeTopic, CheckDDL: s.contractTables(s.at.tracker).CheckDDL, StoreState: s.out.storeState}

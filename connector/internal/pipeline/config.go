@@ -52,6 +52,9 @@ type Config struct {
 	BeforeDelivery func(context.Context) error
 	// OnDDL is called for each statement that changes tables, even if it breaks a contract.
 	OnDDL func(*event.DDL)
+	// OnPlaceholders is called for an event with a record whose after image has placeholders, before that
+	// record is delivered. It is called concurrently.
+	OnPlaceholders func(*event.Rows)
 	// VerifySplits makes the pipeline store event.Split.Checksum.
 	VerifySplits bool
 	// OnRead is called with the binlog position read so far. The last argument is the sequence

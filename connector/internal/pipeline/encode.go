@@ -59,9 +59,23 @@ func (p *pipeline) encodeTask(t *task, b *format.Batch) (err error) {
 		}
 	} else {
 		t.dropped, t.contractRecords = b.Dropped, countContractRecords(b.Records[records:])
+		if t.rows.Partial && p.OnPlaceholders != nil && hasPlaceholders(b.Records[records:]) {
+			p.OnPlaceholders(t.rows)
+		}
 	}
 	t.end, t.plan = len(b.Records), nil
 	return err
+}
+
+func hasPlaceholders(records []format.Record) bool {
+	for i := range records {
+		for name := range records[i].AllHeaders {
+			if string(name) == "cdcd.unavailable" {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // describeRows returns the position and the table of rows, for errors.
