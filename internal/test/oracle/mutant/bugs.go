@@ -108,6 +108,9 @@ const (
 	RepairIgnoresMoves         Bug = "RepairIgnoresMoves"
 )
 
+// IgnoreHarmfulDDL removes every mark that DDL sets, so that only the list of harmless DDL remains.
+const IgnoreHarmfulDDL Bug = "IgnoreHarmfulDDL"
+
 // Replace declares how to inject a bug. The second argument is a function or method of the
 // calling package. The third is a function literal that replaces it in builds with the bug. The
 // replacement can still call the original:

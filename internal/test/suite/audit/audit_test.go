@@ -13,6 +13,7 @@ import (
 	"cdcd/internal/test/env/fetch"
 	"cdcd/internal/test/env/kafkatest"
 	"cdcd/internal/test/oracle/known"
+	"cdcd/internal/test/oracle/mutant"
 	"cdcd/internal/test/suite/audit/workload"
 )
 
@@ -28,6 +29,7 @@ const concurrentRuns = 3
 
 // audit is a series of runs with generated steps.
 type audit struct {
+	binary           string
 	kafka            *kafkatest.Cluster
 	switches         known.Switches
 	tally            *tally
@@ -44,8 +46,11 @@ func TestAudit(t *testing.T) {
 		t.Fatalf("CDCD_AUDIT: %v", err)
 	}
 	fetch.Command(t, "pt-online-schema-change")
-	findBinary(t)
-	a := &audit{kafka: kafkatest.Start(t, kafkatest.Config{}), switches: known.Load(t, workload.Faults()...), tally: newTally(), families: 40, rounds: 12}
+	binary := findBinary(t)
+	if os.Getenv("CDCD_IGNORE_HARMFUL_DDL") != "" {
+		binary = daemontest.BuildMutant(t, mutant.IgnoreHarmfulDDL)
+	}
+	a := &audit{binary: binary, kafka: kafkatest.Start(t, kafkatest.Config{}), switches: known.Load(t, workload.Faults()...), tally: newTally(), families: 40, rounds: 12}
 	switch {
 	case duration > 0:
 		a.runFor(t, daemontest.Seed(t), duration)
@@ -86,7 +91,7 @@ func (a *audit) runSeed(t *testing.T, seed uint64) {
 		settings := workload.DrawSettings(seed)
 		t.Logf("%s CDCD_SEED=%d: %s", time.Now().Format(time.TimeOnly), seed, settings)
 		a.tally.count("connectors", fmt.Sprint(settings.Server, " ", settings.Format))
-		r, generators := startRun(t, a.kafka, settings, a.tally), map[*family]*workload.Generator{}
+		r, generators := startRun(t, a.binary, a.kafka, settings, a.tally), map[*family]*workload.Generator{}
 		for i := range uint64(a.families) {
 			f := r.addFamily()
 			generators[f] = workload.New(seed*1000+i, f, settings, a.switches, a.tally.count)

@@ -96,6 +96,13 @@ func (c *checker) checkTopics(o observation) {
 	}
 }
 
+// checkUndoubted follows a round with only harmless steps. The previous one has left every topic clean.
+func (c *checker) checkUndoubted(o observation) {
+	for _, t := range o.tables {
+		c.fail(o.phase, t.Name, oracle.CheckUndoubted(o.report(t.Name)))
+	}
+}
+
 // resetTopic follows the deletion of a topic.
 func (c *checker) resetTopic(table string, tables []*oracle.Table) {
 	delete(c.topics, table)

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"testing"
 
 	"github.com/goccy/go-yaml"
 
@@ -27,18 +26,18 @@ type configuration struct {
 	isOld bool
 }
 
-func runBinary(t *testing.T, args ...string) string {
-	t.Helper()
-	out, err := exec.CommandContext(t.Context(), findBinary(t), args...).CombinedOutput()
+func runBinary(r *run, args ...string) string {
+	r.t.Helper()
+	out, err := exec.CommandContext(r.t.Context(), r.binary, args...).CombinedOutput()
 	if err != nil {
-		t.Fatalf("cdcd %s: %v\n%s", strings.Join(args, " "), err, out)
+		r.t.Fatalf("cdcd %s: %v\n%s", strings.Join(args, " "), err, out)
 	}
 	return string(out)
 }
 
 // newConfiguration inspects the tables, if the format is that of cdcd init.
 func newConfiguration(r *run) *configuration {
-	c := &configuration{isOld: !strings.Contains(runBinary(r.t, "init", "--help"), "--hide")}
+	c := &configuration{isOld: !strings.Contains(runBinary(r, "init", "--help"), "--hide")}
 	switch {
 	case r.settings.Format != oracle.Init:
 		c.props = listDebeziumDefaults(r)
@@ -56,7 +55,7 @@ func newConfiguration(r *run) *configuration {
 
 func runInit(r *run, flags ...string) map[string]string {
 	dir := r.t.TempDir()
-	runBinary(r.t, append([]string{
+	runBinary(r, append([]string{
 		"init", r.connector.name, "--dir", dir, "--kafka", r.topics.kafka.Bootstrap(),
 		"--mysql", "mysql://" + user + ":" + password + "@" + r.db.Addr(), "--tables", anchor + "," + familyPrefix + "*",
 	}, flags...)...)

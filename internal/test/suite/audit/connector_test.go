@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -115,7 +116,9 @@ type verifications struct {
 	}
 }
 
-type marks struct{ Marks []mark }
+type marks struct{ Marks, Unverified []mark }
+
+func (l marks) all() []mark { return slices.Concat(l.Marks, l.Unverified) }
 
 type mark struct {
 	Output                           output
@@ -134,7 +137,7 @@ func (c *connector) readReports() map[tableID]oracle.Report {
 	c.retry(http.MethodGet, "/marks", "", &list)
 	c.retry(http.MethodGet, "/verifications", "", &runs)
 	reports := map[tableID]oracle.Report{}
-	for _, m := range list.Marks {
+	for _, m := range list.all() {
 		r := reports[m.Output.Table]
 		r.Doubts, r.Remedies = append(r.Doubts, m.Reason+": "+m.Cause), append(r.Remedies, oracle.Remedy{Steps: m.Steps, Command: m.Fix})
 		r.NeedsOperator = r.NeedsOperator || m.needsOperator()
@@ -151,10 +154,24 @@ func (c *connector) readReports() map[tableID]oracle.Report {
 	return reports
 }
 
-// requestRepairs starts the automatic repairs without their delay. The request does not ask for a
-// repair, so the daemon decides as it would by itself.
+// requestRepairs starts the automatic verifications and repairs without their delay. The requests do not ask
+// for a repair, so the daemon decides as it would by itself.
 func (c *connector) requestRepairs() {
 	c.retry(http.MethodPost, "/verifications", `{"marked":true}`, nil)
+	// The list can still contain a table that an edit has just excluded, which a request must not name.
+	c.node.Until(30*time.Second, "the unverified tables are requested", func() bool {
+		var list marks
+		var tables []string
+		c.retry(http.MethodGet, "/marks", "", &list)
+		for _, m := range list.Unverified {
+			if !m.needsOperator() {
+				tables = append(tables, m.Output.Table.DB+"."+m.Output.Table.Name)
+			}
+		}
+		body, err := json.Marshal(map[string][]string{"tables": tables})
+		must(c.t, err)
+		return tables == nil || c.call(http.MethodPost, "/verifications", string(body), nil)
+	})
 }
 
 // awaitPlans waits until the daemon has planned a run for each new mark, which it does periodically. The checks
@@ -166,7 +183,7 @@ func (c *connector) awaitPlans() {
 		if !c.call(http.MethodGet, "/marks", "", &list) || !c.call(http.MethodGet, "/verifications", "", &runs) {
 			return false
 		}
-		for _, m := range list.Marks {
+		for _, m := range list.all() {
 			isPlanned := m.needsOperator()
 			for _, v := range runs.Outputs {
 				isPlanned = isPlanned || (v.Output == m.Output && (v.Queued || v.Wait != nil || v.Time.After(m.Time)))
@@ -207,7 +224,7 @@ func (c *connector) awaitRepairs() {
 // exit code covers all families.
 func (c *connector) runCommand(command string) {
 	args := splitWords(command)[1:]
-	if args[0] == "verify" || args[1] == "approve" {
+	if slices.Contains(args, "--repair") || args[1] == "approve" {
 		args = append(args, "--yes")
 	}
 	for range 2 {

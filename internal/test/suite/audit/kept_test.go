@@ -54,7 +54,7 @@ func TestKept(t *testing.T) {
 	var runs sync.WaitGroup
 	for settings, group := range groups {
 		runs.Go(func() {
-			t.Run(string(settings.Server)+" "+string(settings.Format), func(t *testing.T) { replay(startRun(t, kafka, settings, newTally()), group) })
+			t.Run(string(settings.Server)+" "+string(settings.Format), func(t *testing.T) { replay(startRun(t, findBinary(t), kafka, settings, newTally()), group) })
 		})
 	}
 	runs.Wait()

@@ -113,7 +113,7 @@ func (r *run) follow(p *procedure) {
 	switch isSnapshot := func(step oracle.Step) bool { return strings.HasPrefix(step.Command, "cdcd snapshot ") }; {
 	case isSnapshot(oracle.Step{Command: p.Command}), slices.ContainsFunc(p.Steps, isSnapshot):
 		r.check(oneSnapshot)
-	case !strings.HasPrefix(p.Command, "cdcd marks dismiss "):
+	case strings.Contains(p.Command, " --repair"), strings.HasPrefix(p.Command, "cdcd marks approve "):
 		r.check(oneRemedy)
 	}
 }

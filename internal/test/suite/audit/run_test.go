@@ -18,6 +18,7 @@ import (
 // run is one connector with its families. They advance in rounds, and so share every wait.
 type run struct {
 	t         *testing.T
+	binary    string
 	settings  scenario.Settings
 	tally     *tally
 	db        *database
@@ -34,13 +35,13 @@ type run struct {
 
 var connectorSerial atomic.Int32
 
-func startRun(t *testing.T, kafka *kafkatest.Cluster, s scenario.Settings, counts *tally) *run {
+func startRun(t *testing.T, binary string, kafka *kafkatest.Cluster, s scenario.Settings, counts *tally) *run {
 	t.Helper()
 	name := fmt.Sprint("audit", connectorSerial.Add(1))
-	r := &run{t: t, settings: s, tally: counts, topics: openTopics(t, kafka, name), db: startDatabase(t, s)}
+	r := &run{t: t, binary: binary, settings: s, tally: counts, topics: openTopics(t, kafka, name), db: startDatabase(t, s)}
 	r.db.Exec(t, "CREATE DATABASE "+anchor, "CREATE TABLE "+anchor+".t (id INT PRIMARY KEY, "+scenario.SecretColumn+" TEXT)")
 	r.connector = &connector{t: t, name: name, node: daemontest.New(t, daemontest.Config{
-		Binary: findBinary(t), Kafka: kafka.Bootstrap(), Environment: []string{"XDG_CACHE_HOME=" + t.TempDir()},
+		Binary: binary, Kafka: kafka.Bootstrap(), Environment: []string{"XDG_CACHE_HOME=" + t.TempDir()},
 	})}
 	r.connector.node.Start()
 	return r
@@ -163,6 +164,10 @@ func (r *run) check(p phase) (marked bool) {
 			continue
 		}
 		f.checkTopics(o)
+		if p.name == streaming.name && workload.IsHarmless(f.history.Rounds[len(f.history.Rounds)-1], f.previous) {
+			r.tally.count("total", "harmless rounds")
+			f.checkUndoubted(o)
+		}
 		r.tally.countComparisons(o, f.compared)
 	}
 	return len(r.listProcedures(reports)) > 0

@@ -37,8 +37,12 @@ func (y *tally) add(group, name string, n int) {
 func (y *tally) countComparisons(o observation, compared map[string]oracle.Comparison) {
 	for _, t := range o.tables {
 		y.add("keys compared", o.name, compared[t.Name].Len())
-		if compared[t.Name].Differs() {
+		differs := compared[t.Name].Differs()
+		if differs {
 			y.count("topics that differed", o.name)
+		}
+		if o.report(t.Name).IsUnverified() {
+			y.count("unverified topics", o.name+map[bool]string{true: " and different"}[differs])
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 )
 
 // Check names a part of the promise. docs/internals/audit.md describes each.
@@ -19,6 +20,7 @@ const (
 	FailedRemedy  Check = "failed-remedy"
 	HarmfulRepair Check = "harmful-repair"
 	NeedlessWrite Check = "needless-write"
+	NeedlessDoubt Check = "needless-doubt"
 	InvalidValue  Check = "invalid-value"
 	Leak          Check = "leak"
 	Stop          Check = "stop"
@@ -66,6 +68,19 @@ func (r Remedy) String() (text string) {
 
 // IsClean reports whether cdcd claims that the topic equals its table.
 func (r Report) IsClean() bool { return len(r.Doubts) == 0 }
+
+// IsUnverified reports whether cdcd knows no damage, but cannot prove that the topic equals its table.
+func (r Report) IsUnverified() bool {
+	return slices.ContainsFunc(r.Doubts, func(doubt string) bool { return strings.HasPrefix(doubt, "unverified: ") })
+}
+
+// CheckUndoubted applies to a topic that was clean before a round with only harmless steps.
+func CheckUndoubted(r Report) *Finding {
+	if r.IsUnverified() {
+		return NeedlessDoubt.Failf("%q after harmless steps", r.Doubts)
+	}
+	return nil
+}
 
 // CheckReported applies once the connector has caught up.
 func CheckReported(c Comparison, r Report) *Finding {

@@ -84,6 +84,14 @@ func TestChecks_Reports(t *testing.T) {
 	}
 }
 
+func TestCheckUndoubted(t *testing.T) {
+	for doubt, want := range map[string]Check{"unverified: ALTER TABLE": NeedlessDoubt, "cascade: a delete": ""} {
+		if got := CheckUndoubted(Report{Doubts: []string{doubt}}); checkOf(got) != want {
+			t.Errorf("%s: got %v, want %q", doubt, got, want)
+		}
+	}
+}
+
 func TestChecks_Repairs(t *testing.T) {
 	for name, c := range map[string]struct {
 		records, repair string

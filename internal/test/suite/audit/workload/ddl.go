@@ -71,7 +71,7 @@ func (g *Generator) drawCopy(t *oracle.Table, s session) (clause string, _ *prop
 	shared := join(slices.DeleteFunc(listWritable(t), isDropped), quoteColumn)
 	return clause, g.rehearse(t, s, s.run(create, alter,
 		fmt.Sprintf("INSERT IGNORE %s (%s) SELECT %[2]s FROM %s", ghost, shared, t.Name),
-		fmt.Sprintf("RENAME TABLE %s TO %s, %s TO %[1]s", t.Name, old, ghost), "DROP TABLE "+old), swaps)
+		fmt.Sprintf("RENAME TABLE %s TO %s, %s TO %[1]s", t.Name, old, ghost), "DROP TABLE "+old), 0)
 }
 
 func (g *Generator) alterLikeGhost(t *oracle.Table) *proposal {
@@ -89,13 +89,6 @@ func (g *Generator) alterWithPercona(t *oracle.Table) *proposal {
 	clause, p := g.drawCopy(t, s)
 	if p == nil || (g.link.isParent(t) && p.effects[0].orphansChildren()) { // the tool would fail halfway
 		return nil
-	}
-	for i := range p.effects[1:] { // the tool copies each child for its new constraint, which recomputes stored columns
-		child := &p.effects[1+i]
-		child.changed = map[string]bool{}
-		for _, c := range child.after.Columns {
-			child.changed[c.Name] = strings.Contains(c.Extra, "STORED")
-		}
 	}
 	p.steps = []scenario.Step{scenario.Percona.With(t.Name, clause)}
 	return p

@@ -1,7 +1,6 @@
 package workload
 
 import (
-	"maps"
 	"slices"
 
 	"cdcd/internal/test/env/sqlgen"
@@ -17,7 +16,6 @@ const (
 	updates
 	deletes
 	dropsKeys // without row events
-	swaps     // a copy replaces the table
 	defersKey // the table gets its rows before its key
 )
 
@@ -26,7 +24,6 @@ type effect struct {
 	before, after *oracle.Table
 	traits        trait
 	session       session
-	changed       map[string]bool // the columns in which a remaining row gets another value
 }
 
 // touch returns an effect that keeps the definition.
@@ -34,25 +31,15 @@ func touch(t *oracle.Table, traits trait) effect { return effect{before: t, afte
 
 // observe derives an effect from a table's state before and after it.
 func observe(before, after *oracle.Table, traits trait) effect {
-	e, old := effect{before: before, after: after, traits: traits, changed: map[string]bool{}}, map[string]oracle.Row{}
+	e, dropped := effect{before: before, after: after, traits: traits}, map[string]bool{}
 	if before.KeyColumns() == nil {
 		return e
 	}
 	for _, row := range before.Rows {
-		old[row.Identify(before.KeyColumns())] = row
+		dropped[row.Identify(before.KeyColumns())] = true
 	}
-	dropped := maps.Clone(old)
 	for _, row := range after.Rows {
-		key := row.Identify(after.KeyColumns())
-		delete(dropped, key)
-		if old[key] == nil {
-			continue
-		}
-		for _, name := range after.Names() {
-			if row.Quote(name) != old[key].Quote(name) {
-				e.changed[name] = true
-			}
-		}
+		delete(dropped, row.Identify(after.KeyColumns()))
 	}
 	if len(dropped) > 0 {
 		e.traits |= dropsKeys

@@ -58,6 +58,7 @@ type move struct {
 var moves = []move{
 	{"random ALTER", 24, (*Generator).alter},
 	{"migration", 30, (*Generator).migrate},
+	{"harmless DDL", 10, (*Generator).alterHarmlessly},
 	{"pt-online-schema-change", 4, (*Generator).alterWithPercona},
 	{"gh-ost's statements", 22, (*Generator).alterLikeGhost},
 	{"partial row image", 6, (*Generator).writePartialImage},
@@ -176,10 +177,6 @@ func (g *Generator) drawSession() session {
 }
 
 func (g *Generator) defaultSession() session { return session{"", g.settings.TimeZone, "FULL"} }
-
-func (s session) isStrict() bool {
-	return strings.Contains(s.mode, "STRICT") || s.mode == "TRADITIONAL"
-}
 
 // run returns the steps that run statements in the session.
 func (s session) run(statements ...string) []scenario.Step {
