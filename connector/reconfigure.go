@@ -190,6 +190,8 @@ func (r *reconfiguration) applyLists(ctx context.Context) error {
 	next := recorder.NewRecord(previous)
 	if recorder.HasUnknownChange(previous) {
 		r.causes().EditUnknown()
+	} else if recorder.IsLost(stored) {
+		r.causes().LoseConfig()
 	}
 	if err := r.applyRouting(ctx, previous); err != nil {
 		return err

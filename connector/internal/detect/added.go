@@ -104,6 +104,12 @@ func (s *Start) EditUnknown() {
 	s.marks.Put(mark.After(s.State, mark.Output{}, mark.Skipped, cause))
 }
 
+// LoseConfig leaves all outputs unverified, because the start cannot tell whether an edit has added or moved tables.
+func (s *Start) LoseConfig() {
+	const cause = "cluster.secret has changed, so the table lists or topic names cannot be compared with the previous ones"
+	s.marks.Put(mark.After(s.State, mark.Output{}, mark.Unverified, cause))
+}
+
 // SkipSnapshot marks the change topics that lack the existing rows of their tables.
 func (s *Start) SkipSnapshot(ctx context.Context, ids []schema.ID, cause string) {
 	s.marks.Add(mark.Cause{Reason: mark.Incomplete, Outputs: changeTopics(omitEmpty(ctx, s.connector.Source(), ids))}, cause)

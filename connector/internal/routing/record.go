@@ -65,6 +65,12 @@ func (c Recorder) Decrypt(stored string) string {
 	return text
 }
 
+// IsLost reports whether a stored record or its routing cannot be decrypted.
+func (c Recorder) IsLost(stored string) bool {
+	routing := c.Decode(stored).Routing
+	return (stored != "" && c.Decrypt(stored) == "") || (routing != "" && c.Decrypt(routing) == "")
+}
+
 // NewRecord returns the record of the current configuration. It reuses an equal routing,
 // because each encryption has another result.
 func (c Recorder) NewRecord(previous Record) Record {

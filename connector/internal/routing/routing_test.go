@@ -7,6 +7,8 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/routing"
+	"cdcd/connector/property"
+	"cdcd/internal/base/redact"
 	"cdcd/schema"
 )
 
@@ -128,6 +130,33 @@ func TestSelectPublished(t *testing.T) {
 	} {
 		if got := recorder("new", "d.a").SelectPublished(t.Context(), c.history, tracker, []schema.ID{id}); len(got) != c.want {
 			t.Errorf("%s: got %v, want %d tables", name, got, c.want)
+		}
+	}
+}
+
+func TestRecorder_IsLost(t *testing.T) {
+	newRecorder := func(secret string) routing.Recorder {
+		key, err := property.NewKey(redact.NewSecret(secret))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return routing.Recorder{Config: parseConfig(t), Key: key}
+	}
+	before, after := newRecorder("of-the-cluster-0"), newRecorder("of-the-cluster-1")
+	seal := func(text string) string {
+		sealed, err := before.Key.SealText("shop", text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return sealed
+	}
+	const lists = "table.include.list=d.t"
+	for stored, isSealed := range map[string]bool{
+		"": false, lists: false, routing.Record{Lists: lists, Routing: "topic.prefix=p"}.String(): false,
+		seal(lists): true, routing.Record{Lists: lists, Routing: seal("topic.prefix=p")}.String(): true,
+	} {
+		if before.IsLost(stored) || after.IsLost(stored) != isSealed {
+			t.Errorf("%q: lost with the same secret: %t, with another: %t", stored, before.IsLost(stored), after.IsLost(stored))
 		}
 	}
 }
