@@ -39,6 +39,7 @@ func (b *Inbox) Repair(ctx context.Context, r repair.Request) (repair.Response, 
 	select {
 	case h.repair.turn <- struct{}{}:
 		defer func() { <-h.repair.turn }()
+		b.Marks.CountRead(r.Table)
 		return h.repairWithinLimit(ctx, r)
 	case <-ctx.Done():
 		return repair.Response{}, requestError{errors.New("another repair is running; retry when it has finished"), ErrBusy}

@@ -43,7 +43,7 @@ type Recorder struct {
 	// storage.mu guards these fields.
 	tables   map[schema.ID]*schema.Table // nil between sessions; a dropped table has a nil value
 	repeated map[Key]bool                // the marks that had a cause since the last checkpoint
-	reads    map[schema.ID]int           // the zero ID counts the checkpoints
+	reads    map[schema.ID]int           // see CountRead
 	uses     map[string]*topicUse        // by topic; nil after a change of the tables
 
 	omitsSources bool // see SetOmitsSources
@@ -256,7 +256,6 @@ func (r *Recorder) clear(by string, keys []Key) {
 func (r *Recorder) Checkpoint(ctx context.Context) (Serial, error) {
 	r.mu.Lock()
 	serial := r.set.serial
-	r.reads[schema.ID{}]++
 	clear(r.repeated)
 	r.mu.Unlock()
 	return serial, r.Flush(ctx)

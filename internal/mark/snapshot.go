@@ -83,7 +83,7 @@ func (r *Recorder) EndSnapshot(s Snapshot) (onDurable func()) {
 	}
 }
 
-// CountRead records that a snapshot reads a table beside the stream.
+// CountRead records that a snapshot or a repair reads a table beside the stream.
 func (r *Recorder) CountRead(id schema.ID) {
 	if r == nil {
 		return
@@ -97,5 +97,5 @@ func (r *Recorder) CountRead(id schema.ID) {
 func (r *Recorder) Reads(id schema.ID) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.reads[id] + r.reads[schema.ID{}]
+	return r.reads[id]
 }

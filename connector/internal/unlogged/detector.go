@@ -179,6 +179,10 @@ func CreatesTable(d schema.DDL, flavor schema.Flavor) bool {
 
 // remember updates the Detector after the statement.
 func (s *statement) remember(changed []schema.Change) {
+	stillEmpty := slices.DeleteFunc(slices.Clone(s.renames), func(r schema.Rename) bool {
+		_, replaces := s.before[r.To]
+		return replaces || !s.isEmpty(r.From) || !routing.PublishesRows(s.cfg.Connector.Filter, r.To)
+	})
 	for _, ch := range changed {
 		switch ch.Kind {
 		case schema.Created:
@@ -192,6 +196,9 @@ func (s *statement) remember(changed []schema.Change) {
 			delete(s.empty, ch.Previous)
 		case schema.Altered, schema.Truncated, schema.DatabaseChanged, schema.SequenceChanged:
 		}
+	}
+	for _, r := range stillEmpty {
+		s.empty[r.To] = s.cfg.Marks.Reads(r.To)
 	}
 	for _, ch := range s.rows {
 		if ch.Adds {

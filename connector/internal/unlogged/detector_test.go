@@ -139,7 +139,7 @@ func TestDetector_Outputs(t *testing.T) {
 	f("ALTER TABLE g MODIFY id DECIMAL(9,2)", "g:values+key")
 	f("CREATE TABLE b (id BIT(3) PRIMARY KEY); INSERT INTO b; ALTER TABLE b MODIFY id BIT(10)", "b:values+key")
 	f("ALTER TABLE t ADD n UNKNOWN_TYPE; ALTER TABLE t ADD INDEX (a); ALTER TABLE t MODIFY a BIT", "t:values+key t:values+key")
-	f("CREATE TABLE n LIKE t; ALTER TABLE n ADD x INT NOT NULL; TRUNCATE n; RENAME TABLE n TO m", "")
+	f("CREATE TABLE n LIKE t; ALTER TABLE n ADD x INT NOT NULL; TRUNCATE n; RENAME TABLE n TO m; DROP TABLE m", "")
 	f("CREATE TABLE n LIKE t; INSERT INTO n; ALTER TABLE n ADD x INT NOT NULL", "n:values")
 
 	f("RENAME TABLE t TO n", "t:removed n:incomplete")
