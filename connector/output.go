@@ -89,6 +89,7 @@ func (r *runner) onCommit(o *output, state event.State) {
 	if o.guarantee.NeedsMessageIDs() {
 		o.acknowledged.Store(new(state))
 	}
+	o.causes.Durable(state.Schema)
 	r.deps.Metrics.recordCommit(state)
 	r.status.stability.RecordCommit(time.Now(), state, o.guarantee.MayRepeat() || r.cfg.Snapshot.Keyless == config.KeylessAtLeastOnce)
 	if run := r.status.snapshot.Load(); run != nil {

@@ -295,12 +295,12 @@ func (s *session) storeInitialState(ctx context.Context, b *startPoint) error {
 	return nil
 }
 
-// startChecks starts the background checks of the target and of labels.
+// startChecks starts the background checks of the target, of labels and of removed tables.
 func (s *session) startChecks(ctx context.Context) (stop func()) {
 	tables := s.at.tracker.Tables()
 	return panics.Go(ctx,
 		func(ctx context.Context) { s.advisor.CheckTarget(ctx, s.out.sink, tables, targetCheckDelay) },
-		s.newLabelWatch(tables))
+		s.newLabelWatch(tables), s.out.causes.WatchRemoved)
 }
 
 // targetCheckDelay postpones the background check of Kafka's settings, to avoid extra load

@@ -39,8 +39,8 @@ type Session struct {
 	Encoder   *format.Encoder
 }
 
-// Observer detects the causes of one session. Only the sink's reports of damage may be concurrent with
-// its methods.
+// Observer detects the causes of one session. Only the sink's reports of damage, Durable and
+// WatchRemoved may be concurrent with its methods.
 type Observer struct {
 	marks *mark.Recorder
 	cfg   Config
@@ -53,12 +53,13 @@ type Observer struct {
 	session Session
 	keys    *keyChecker
 
+	removals     removals
 	lacksHistory bool // the result of CheckFormerPosition
 }
 
 // New returns the observer of a sink that has not taken over yet.
 func New(ctx context.Context, cfg Config) *Observer {
-	o := &Observer{marks: cfg.Marks, cfg: cfg}
+	o := &Observer{marks: cfg.Marks, cfg: cfg, removals: removals{wake: make(chan struct{}, 1), pending: map[mark.Output]removal{}}}
 	if cfg.Watchable != nil {
 		o.watch = o.newWatch(context.WithoutCancel(ctx)) // closing the sink can reveal damage
 	}
@@ -131,7 +132,11 @@ func (o *Observer) DDL(ctx context.Context, changes []schema.Change) error {
 	}
 	for id, t := range final { // first, so that a table never shares its topic with its former name
 		if !Exists(t) {
-			o.keys.follow(id, o.marks.SetTable(id, nil), nil)
+			before := o.marks.SetTable(id, nil)
+			o.keys.follow(id, before, nil)
+			for _, output := range o.marks.Outputs(id, mark.Skipped) {
+				o.noteRemoved(o.marks.MarksOf(output), removal{table: before, version: t.Version})
+			}
 			delete(final, id)
 		}
 	}

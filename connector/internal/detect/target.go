@@ -168,12 +168,7 @@ func (s *Start) clearEmptied(ctx context.Context, covers func(mark.Output) bool)
 			fixed[m.Output], selected.Through = topics.ListFixed(t, m.Output), max(selected.Through, m.Serial)
 		}
 	}
-	empty, err := s.observer.watch.FilterEmpty(ctx, slices.Concat(slices.Collect(maps.Values(fixed))...))
-	for o, names := range fixed {
-		if len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return !empty[name] }) {
-			selected.Outputs = append(selected.Outputs, o)
-		}
-	}
+	selected.Outputs, err = s.observer.selectEmpty(ctx, fixed)
 	for _, o := range selected.Outputs {
 		s.marks.Trust(o, math.MaxUint64)
 	}
