@@ -66,8 +66,11 @@ func (r *Recorder) Evict(n note.Name) {
 	default:
 		r.logMarked(m, r.mark(nil, m, false))
 	}
-	if loss == note.MarksSource && o.IsAll() { // the mark omits the tables that do not exist yet
+	switch { // the mark omits the tables that do not exist yet
+	case loss == note.MarksSource && o.IsAll():
 		beginHistory(r.locked())
+	case n == note.Expired.Name:
+		note.Expired.Set(r.locked(), note.FullFilter())
 	}
 }
 

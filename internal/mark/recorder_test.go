@@ -9,6 +9,7 @@ import (
 	"math"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -25,7 +26,7 @@ type testRaft struct {
 	mu       sync.Mutex
 	set      Set
 	level3   bool
-	level5   bool
+	level5   atomic.Bool
 	writes   int
 	onUpdate func() error
 }
@@ -109,7 +110,7 @@ func newRig(t *testing.T) *rig {
 // crash starts a new recorder with the tables a and b.
 func (g *rig) crash() {
 	g.Recorder = NewRecorder(Config{Store: g.raft, Scope: g, Logger: zap.NewNop(), Position: func() string { return "here" }, Commit: func() {},
-		HasLevel5: func() bool { return g.raft.level5 }})
+		HasLevel5: g.raft.level5.Load})
 	g.check(g.Load(g.t.Context()))
 	g.check(g.Attach(g.t.Context(), g.topic, g.topic.stamp))
 	g.SetTables([]*schema.Table{{ID: tableID("a")}, {ID: tableID("b")}}, map[schema.ID]schema.Version{tableID("early"): 5, tableID("late"): 6})
@@ -298,7 +299,17 @@ func TestRecorder_BoundsMarksOfDroppedTables(t *testing.T) {
 		g.SetTable(tableID("b"), &schema.Table{ID: tableID("b")})
 		g.Add(Of(Incomplete, tableID("untracked")), "cause")
 		virtual.Sleep(maxDroppedAge + 2*expiryInterval)
+		if got := len(g.stored()); got != maxDropped+2 {
+			t.Errorf("below level 5, %d marks remain, want %d", got, maxDropped+2)
+		}
+
+		g.raft.level5.Store(true)
+		virtual.Sleep(2 * expiryInterval)
 		g.expect("b removed, untracked incomplete")
+		for _, name := range []string{"a", "b", "t7", "new"} {
+			g.SetTable(tableID(name), &schema.Table{ID: tableID(name)})
+		}
+		g.expect("a unverified, b removed, t7 unverified, untracked incomplete")
 	})
 }
 
@@ -336,7 +347,7 @@ func TestRecorder_Unverified(t *testing.T) {
 	g.commit(altered)
 	g.expect("") // release 0.4 would count it
 
-	g.raft.level5 = true
+	g.raft.level5.Store(true)
 	g.commit(altered)
 	g.commit(OfAll(Unverified))
 	g.expect("a unverified, b unverified")

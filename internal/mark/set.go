@@ -185,7 +185,7 @@ const (
 func (u Update) Len() int { return len(u.Put) + len(u.Delete) + len(u.Topics) }
 
 // Split divides u into updates that fit a raft command. It is safe to stop after any of them: a mark
-// precedes the deletion of a mark that it replaces, and the new identity of its topic.
+// precedes the new identity of its topic, and a mark or a note precedes the deletion of a mark that it replaces.
 func (u Update) Split() (parts []Update) {
 	if u.Len() <= MaxEntries {
 		return []Update{u}
@@ -193,15 +193,15 @@ func (u Update) Split() (parts []Update) {
 	for marks := range slices.Chunk(u.Put, MaxEntries) {
 		parts = append(parts, Update{Put: marks})
 	}
-	for deletions := range slices.Chunk(u.Delete, MaxEntries) {
-		parts = append(parts, Update{Delete: deletions})
-	}
 	for names := range slices.Chunk(slices.Sorted(maps.Keys(u.Topics)), MaxEntries) {
 		topics := map[string]string{}
 		for _, name := range names {
 			topics[name] = u.Topics[name]
 		}
 		parts = append(parts, Update{Topics: topics})
+	}
+	for deletions := range slices.Chunk(u.Delete, MaxEntries) {
+		parts = append(parts, Update{Delete: deletions})
 	}
 	last := &parts[len(parts)-1]
 	last.Serial, last.Backup = u.Serial, u.Backup

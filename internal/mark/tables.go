@@ -115,6 +115,9 @@ func (r *Recorder) SetTable(id schema.ID, t *schema.Table) (before *schema.Table
 		}
 		r.refresh(m)
 	}
+	if before == nil && t != nil {
+		r.doubtReturned(id)
+	}
 	return before
 }
 
@@ -187,27 +190,4 @@ func (r *Recorder) IsUnknown(id schema.ID) bool {
 	defer r.mu.Unlock()
 	_, known := r.tables[id]
 	return r.tables != nil && !known
-}
-
-// The limits for the marks of dropped tables.
-const (
-	maxDropped    = 1000
-	maxDroppedAge = 7 * 24 * time.Hour
-)
-
-func (r *Recorder) expire() {
-	var dropped []Mark
-	for _, m := range r.set.marks {
-		if !m.Dropped.IsZero() {
-			dropped = append(dropped, m)
-		}
-	}
-	slices.SortFunc(dropped, func(a, b Mark) int { return b.Dropped.Compare(a.Dropped) })
-	var expired []Key
-	for i, m := range dropped {
-		if i >= maxDropped || time.Since(m.Dropped) > maxDroppedAge {
-			expired = append(expired, m.Key)
-		}
-	}
-	r.clear("expiry", expired)
 }

@@ -63,6 +63,9 @@ var (
 	// Damaged means that a takeover has found damage in a topic that its configuration lacks. The next
 	// committed start marks the topic if the edit was reverted.
 	Damaged = newEnumerable(Rule{Prefix: "damaged", Role: Evidence, Ends: Explicit, IfLost: MarksTarget}, byTopic(), asFlag("1"))
+	// Expired holds a Bloom filter of the outputs whose marks have expired. A table that takes such a name is
+	// unverified.
+	Expired = newNote(Rule{Prefix: "expired", Role: Evidence, Ends: Explicit, IfLost: LeavesUnverified}, asFilter())
 	// UsedTopics means that Kafka was unavailable at the first start, so the check for older records must
 	// precede the first write.
 	UsedTopics = newNote(Rule{Prefix: "used-topics", Role: State, Ends: Explicit, IfLost: MarksSource}, asFlag("due"))
@@ -123,7 +126,7 @@ var rules = []*Rule{
 	CascadeBacklog.rule, CascadeHorizon.rule, CascadeUnchecked.rule, CascadeKeys.rule,
 	FormerColumns.rule, Shadow.rule,
 	KeyFormat.rule, KeyDamaged.rule, PreviousConfig.rule, HidingRules.rule,
-	Damaged.rule, UsedTopics.rule, FormerPosition.rule, RestoredBackup.rule, SchemaCheckpoints.rule,
+	Damaged.rule, Expired.rule, UsedTopics.rule, FormerPosition.rule, RestoredBackup.rule, SchemaCheckpoints.rule,
 	Unproven.rule, Omitted.rule, Moved.rule, Rekeyed.rule, HistoryStart.rule, Forgotten.rule,
 	Verification.rule, LastVerified.rule, ScheduleStart.rule, SharingWatched.rule, TopicWriter.rule, SnapshotOmits.rule,
 }

@@ -76,6 +76,7 @@ func listSamples() []sample {
 		pin(note.PreviousConfig, "table.include.list=d.t", "/previous-config", "table.include.list=d.t"),
 		pin(note.HidingRules, "{}", "/hiding-rules", "{}"),
 		pin(note.Damaged.Of("p.d.t"), true, "/damaged/p.d.t", "1"),
+		pin(note.Expired, note.Filter{0xff}, "/expired", "/w"+strings.Repeat("A", 5460)+"=="),
 		pin(note.UsedTopics, true, "/used-topics", "due"),
 		pin(note.FormerPosition, position, "/former-position", storedPosition),
 		pin(note.RestoredBackup, true, "/restored-backup", "1"),
@@ -122,7 +123,7 @@ func (changeTopics) Traits(*schema.Table, mark.Output) mark.Traits { return mark
 func (changeTopics) Topic(*schema.Table, mark.Output) string       { return "" }
 
 func newRecorder(s sample, value string) *mark.Recorder {
-	r := mark.NewRecorder(mark.Config{Scope: changeTopics{}, Logger: zap.NewNop()})
+	r := mark.NewRecorder(mark.Config{Scope: changeTopics{}, Logger: zap.NewNop(), HasLevel5: func() bool { return true }})
 	r.WriteNote(s.Name, value)
 	return r
 }
@@ -186,7 +187,10 @@ func expectLoss(t *testing.T, r *mark.Recorder, s sample, lost string) {
 		}
 	}
 	if !slices.Equal(got, want) || r.ReadNote(s.Name) == lost {
-		t.Errorf("after the loss of %q: got the marks %v and the value %q, want %v", lost, got, r.ReadNote(s.Name), want)
+		t.Errorf("after the loss of %.80q: got the marks %v and the value %.80q, want %v", lost, got, r.ReadNote(s.Name), want)
+	}
+	if filter := note.Expired.Get(r); filter.MayContain(output) != (s.Name == note.Expired.Name) {
+		t.Error("only the loss of the expired marks must cover the tables that return later")
 	}
 	if s.rule.Role == note.Guard && reason != mark.Source {
 		t.Error("a repair may run unattended after the loss of a guard")

@@ -60,6 +60,8 @@ const (
 	MarksSource  Loss = "source" // no repair of such a mark runs without approval
 	MarksTarget  Loss = "target"
 	MarksValues  Loss = "values"
+
+	LeavesUnverified Loss = "unverified"
 )
 
 // newNote completes the rule of a single note.

@@ -69,9 +69,6 @@ func alterTable(w *world, args arguments) {
 	if clauses[args[1]] == "DROP COLUMN extra" {
 		w.ledger.touch("dropped-column", table) // a later statement or a rewind adds it again
 	}
-	if args[1] == "move-column" {
-		w.ledger.touch("moved-column", table)
-	}
 	runDDL(w, table, "ALTER TABLE "+table+" "+clauses[args[1]])
 }
 

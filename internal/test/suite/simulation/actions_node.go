@@ -58,9 +58,6 @@ func skipDays(w *world, args arguments) {
 	w.cluster.crashAll()
 	w.app.submit(func() { w.app.commitAll(false) })
 	w.app.wait()
-	if virtual.Since(w.trace.began)+d > markLifetime && w.trace.occurred("action", "drop", "rename", "replace") && avoids(w, expiredMark) {
-		d = 0
-	}
 	if virtual.Since(w.trace.began)+d > markLifetime {
 		w.ledger.touch(markExpired, "")
 	}

@@ -14,15 +14,13 @@ const (
 	hangingState = "hanging-state"
 	// missingFingerprint is a restore that gets no mark, because snapshot.mode=initial_only stored the position.
 	missingFingerprint = "missing-fingerprint"
-	// expiredMark is a table that returns to a topic with its old rows, after their mark has expired.
-	expiredMark = "expired-mark"
 	// unfencedWrite is a late request that gets no mark, because the session that it overwrites ends before its next
 	// check, or raft lacks its producer ID.
 	unfencedWrite = "unfenced-write"
 )
 
 func knownFaults() []string {
-	return []string{purgedRestore, undoneDefinition, hangingState, missingFingerprint, expiredMark, unfencedWrite}
+	return []string{purgedRestore, undoneDefinition, hangingState, missingFingerprint, unfencedWrite}
 }
 
 func knownOptions() (list []option) {
