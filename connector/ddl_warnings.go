@@ -12,6 +12,7 @@ import (
 	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/detect"
 	"cdcd/connector/internal/routing"
+	"cdcd/connector/internal/scope"
 	"cdcd/connector/internal/unlogged"
 	"cdcd/event"
 	"cdcd/internal/mark"
@@ -42,6 +43,7 @@ func (s *session) newWarningTracker(ctx context.Context, info source.ServerInfo)
 	records, err := advice.NewCompatChecker(ctx, s.cfg, nil, s.log)
 	return &warningTracker{s.at.tracker, s, info, unlogged.NewDetector(unlogged.Config{
 		Connector: &s.cfg, Tracker: s.at.tracker, Records: records, Marks: s.marks, Rekeys: s.out.causes.Rekeys,
+		ListReencoded: scope.New(&s.cfg).ListReencoded,
 		IsVisible: func(id schema.ID) bool {
 			tracksAll := trackerOptions(&s.cfg) == nil // otherwise a newly captured database may lack tables
 			return tracksAll && (s.cfg.Filter.Table(id) || s.info.Grants.HasOn(source.PrivilegeSelect, id))

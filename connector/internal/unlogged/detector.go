@@ -68,6 +68,8 @@ type Config struct {
 	IsBackfilled func(mark.Output) bool
 	// Rekeys reports whether a renamed table keeps its change topic, but gets other record keys.
 	Rekeys func(before, after *schema.Table) bool
+	// ListReencoded returns the columns or fields that consumers misread in the records of the old definition.
+	ListReencoded func(before, after *schema.Table, o mark.Output) []string
 }
 
 // Detector applies the DDL of one stream. After a restart it knows less, and may report more.
@@ -309,14 +311,15 @@ func (s *statement) compareOutput(a *alteration, o mark.Output) ([]string, mark.
 	if a == nil {
 		return nil, mark.Cause{KeyChanged: true}
 	}
+	misread := s.cfg.ListReencoded(a.before, a.after, o)
 	if c, source := s.findContract(o); c != nil {
 		fields, keyChanged := a.compareFields(c, source)
-		return fields, mark.Cause{KeyChanged: keyChanged}
+		return append(fields, misread...), mark.Cause{KeyChanged: keyChanged}
 	}
 	key, reencoded := s.cfg.Records.CompareKeys(a.before, a.after)
 	columns, keyChanged := a.compareColumns(key, s.noteFormerColumns(o.Table, a), func(column string) bool { return s.cfg.Connector.Filter.Column(o.Table, column) })
 	entersTopic := columns != nil && s.cfg.Connector.Format.Transforms.DropsRows() // a filter may accept the new values
-	return columns, mark.Cause{KeyChanged: keyChanged || reencoded || entersTopic, Rekeys: reencoded}
+	return append(columns, misread...), mark.Cause{KeyChanged: keyChanged || reencoded || entersTopic, Rekeys: reencoded}
 }
 
 // findContract returns nil for a change topic.

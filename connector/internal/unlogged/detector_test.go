@@ -50,7 +50,7 @@ func detectAll(t *testing.T, flavor schema.Flavor, mode uint64, setup, statement
 	marks := mark.NewRecorder(mark.Config{Scope: scope.New(&cfg), Logger: zap.NewNop()})
 	marks.Put(mark.Mark{Key: mark.Key{Output: mark.Output{Table: schema.ID{Database: "d", Name: "t"}, Contract: "c"}, Reason: mark.Skipped}})
 	d := NewDetector(Config{
-		Rekeys:    func(_, _ *schema.Table) bool { return false },
+		Rekeys: func(_, _ *schema.Table) bool { return false }, ListReencoded: scope.New(&cfg).ListReencoded,
 		Connector: &cfg, Tracker: tracker, Records: records, IsVisible: func(id schema.ID) bool { return id.Name != "invisible" },
 		IsBackfilled: func(o mark.Output) bool { return o.Table.Name == "backfilled" }, Marks: marks,
 	})
@@ -132,6 +132,11 @@ func TestDetector_Outputs(t *testing.T) {
 	}
 	f(churn.String()+"ALTER TABLE t ADD n INT", "t:values")
 	f("ALTER TABLE t RENAME COLUMN a TO A", "t:values")
+	const widening = "CREATE TABLE w (id INT PRIMARY KEY, at DATETIME); INSERT INTO w; ALTER TABLE w MODIFY at DATETIME(6)"
+	schemaless := []string{"value.converter", "org.apache.kafka.connect.json.JsonConverter", "value.converter.schemas.enable", "false"}
+	f(widening, "")
+	f(widening, "w:values", schemaless...)
+	f("ALTER TABLE t MODIFY a BIGINT", "", schemaless...)
 	f("ALTER TABLE t MODIFY a TEXT", "", "column.exclude.list", "d.t.a")
 	f("ALTER TABLE g MODIFY a BIT", "g:values", "column.exclude.list", "d.g.a")
 	f("ALTER TABLE t DROP a, ADD a INT", "t:values+key", "message.key.columns", "d.t:a")
