@@ -66,6 +66,9 @@ var (
 	// Expired holds a Bloom filter of the outputs whose marks have expired. A table that takes such a name is
 	// unverified.
 	Expired = newNote(Rule{Prefix: "expired", Role: Evidence, Ends: Explicit, IfLost: LeavesUnverified}, asFilter())
+	// Placeholders means that the topic has received placeholders from a server that is configured for
+	// partial row images. A start on a server with full ones marks the topic. It needs level 5.
+	Placeholders = newEnumerable(Rule{Prefix: "placeholders", Role: Evidence, Ends: WithOutput, IfLost: MarksValues}, byOutput(), asFlag("1"))
 	// UsedTopics means that Kafka was unavailable at the first start, so the check for older records must
 	// precede the first write.
 	UsedTopics = newNote(Rule{Prefix: "used-topics", Role: State, Ends: Explicit, IfLost: MarksSource}, asFlag("due"))
@@ -126,7 +129,7 @@ var rules = []*Rule{
 	CascadeBacklog.rule, CascadeHorizon.rule, CascadeUnchecked.rule, CascadeKeys.rule,
 	FormerColumns.rule, Shadow.rule,
 	KeyFormat.rule, KeyDamaged.rule, PreviousConfig.rule, HidingRules.rule,
-	Damaged.rule, Expired.rule, UsedTopics.rule, FormerPosition.rule, RestoredBackup.rule, SchemaCheckpoints.rule,
+	Damaged.rule, Expired.rule, Placeholders.rule, UsedTopics.rule, FormerPosition.rule, RestoredBackup.rule, SchemaCheckpoints.rule,
 	Unproven.rule, Omitted.rule, Moved.rule, Rekeyed.rule, HistoryStart.rule, Forgotten.rule,
 	Verification.rule, LastVerified.rule, ScheduleStart.rule, SharingWatched.rule, TopicWriter.rule, SnapshotOmits.rule,
 }

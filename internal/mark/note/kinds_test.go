@@ -77,6 +77,7 @@ func listSamples() []sample {
 		pin(note.HidingRules, "{}", "/hiding-rules", "{}"),
 		pin(note.Damaged.Of("p.d.t"), true, "/damaged/p.d.t", "1"),
 		pin(note.Expired, note.Filter{0xff}, "/expired", "/w"+strings.Repeat("A", 5460)+"=="),
+		pin(note.Placeholders.Of(output), true, `/placeholders/"d""t"""`, "1"),
 		pin(note.UsedTopics, true, "/used-topics", "due"),
 		pin(note.FormerPosition, position, "/former-position", storedPosition),
 		pin(note.RestoredBackup, true, "/restored-backup", "1"),
@@ -144,7 +145,7 @@ func TestKinds(t *testing.T) {
 func checkCorruption(t *testing.T, s sample) {
 	t.Helper()
 	// Any value sets a flag, and only the package that uses a string can validate it.
-	acceptsAnyValue := []string{"cascade-unchecked", "key-damaged", "damaged", "used-topics", "restored-backup", "previous-config", "hiding-rules", "snapshot-omits"}
+	acceptsAnyValue := []string{"cascade-unchecked", "key-damaged", "damaged", "placeholders", "used-topics", "restored-backup", "previous-config", "hiding-rules", "snapshot-omits"}
 	for _, value := range []string{s.value, "\x00", "null", s.value + "]"} {
 		r := newRecorder(s, value)
 		r.EvictUnreadable()
