@@ -1,6 +1,7 @@
 package detect
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -36,7 +37,7 @@ func deleteKeyNotes(marks *mark.Recorder, o mark.Output) {
 }
 
 // keyChecker marks the topics whose keys an edit of the key converter, the transforms or another property
-// has changed. It is not safe for concurrent use.
+// has changed, or whose key schema has another id. It is not safe for concurrent use.
 type keyChecker struct {
 	marks      *mark.Recorder
 	checked    *sync.Map // see Observer.checked
@@ -44,9 +45,11 @@ type keyChecker struct {
 	contracts  []*contract.Contract
 	records    *layout.Describer
 	converter  string // a serialized key, whose schema id is always 1
+	// connected and connectedForContracts use the session's registry. They are nil if the keys need none.
+	connected, connectedForContracts *layout.Describer
 }
 
-func newKeyChecker(ctx context.Context, cfg format.Config, marks *mark.Recorder, checked *sync.Map) (*keyChecker, error) {
+func newKeyChecker(ctx context.Context, cfg format.Config, encoder *format.Encoder, marks *mark.Recorder, checked *sync.Map) (*keyChecker, error) {
 	contracts := cfg.Contracts
 	if cfg.Contracts = nil; cfg.KeyPrinter == nil {
 		cfg.KeyPrinter = json.Converter{Schemas: cfg.KeySchemas}
@@ -57,7 +60,17 @@ func newKeyChecker(ctx context.Context, cfg format.Config, marks *mark.Recorder,
 	}
 	key := shape.StructOf("Key", shape.Field{Name: "id", Schema: &shape.Schema{Kind: shape.Int32}})
 	sample, _, _ := records.Key.Sample("topic", key) // some converters reject structs
-	return &keyChecker{marks: marks, checked: checked, transforms: cfg.Transforms, contracts: contracts, records: records, converter: string(sample)}, nil
+	c := &keyChecker{marks: marks, checked: checked, transforms: cfg.Transforms, contracts: contracts, records: records, converter: string(sample)}
+	if records.Key.Registry == nil {
+		return c, nil
+	}
+	cfg.KeyPrinter = encoder.KeyPrinter(false)
+	if c.connected, err = layout.New(ctx, cfg); err != nil {
+		return nil, err
+	}
+	cfg.KeyPrinter = encoder.KeyPrinter(true)
+	c.connectedForContracts, err = layout.New(ctx, cfg)
+	return c, err
 }
 
 // check implements [Observer.FirstRecord].
@@ -67,24 +80,55 @@ func (c *keyChecker) check(t *schema.Table) {
 		awaitsRepair := note.KeyDamaged.Of(o).Get(c.marks) && c.marks.Has(mark.Key{Output: o, Reason: mark.Target})
 		c.checked.Store(o, true)
 		note.KeyDamaged.Of(o).Delete(c.marks)
-		now, noted := c.describe(t, o), note.KeyFormat.Of(o).Get(c.marks)
-		switch {
-		case now == note.Format{}:
-		case max(noted.Sample, 1) != sampleVersion: // the digests are not comparable
-			c.store(o, note.Formats{Current: now})
-		case noted.Current.Matches(now):
-			noted.Current = now // the stored digests may be shortened
-			c.store(o, noted)
-		case !noted.Contains(now, t.Version):
-			if noted.Current.HasTopicOf(now) && !awaitsRepair {
-				c.marks.Add(mark.Cause{Reason: mark.Values, Outputs: []mark.Output{o}, Rekeys: true}, "the record keys have changed, as after an edit of the connector")
-			}
-			c.store(o, note.Formats{Current: now})
+		key := c.describe(t, o)
+		if key.Format == (note.Format{}) {
+			continue
 		}
+		next, cause := compareKeys(note.KeyFormat.Of(o).Get(c.marks), note.Formats{Current: key.Format, SchemaID: c.digestSchemaID(o, key)}, t.Version)
+		if cause != "" && !awaitsRepair {
+			c.marks.Add(mark.Cause{Reason: mark.Values, Outputs: []mark.Output{o}, Rekeys: true}, cause)
+		}
+		c.store(o, next)
 	}
 }
 
-// sampleVersion must be incremented if describe returns other digests for the same records. Release 0.4
+// compareKeys returns the note after a record of a table version, and the cause of a mark if that record
+// has other keys than the earlier ones in its topic.
+func compareKeys(noted, now note.Formats, v schema.Version) (next note.Formats, cause string) {
+	switch {
+	case max(noted.Sample, 1) != sampleVersion: // the digests are not comparable
+		return now, ""
+	case noted.Current.Matches(now.Current):
+		if noted.SchemaID != "" && now.SchemaID != "" && noted.SchemaID != now.SchemaID {
+			cause = "the record keys have another schema id, as after a change of the schema registry"
+		}
+		noted.Current, noted.SchemaID = now.Current, cmp.Or(now.SchemaID, noted.SchemaID) // the stored digests may be shortened
+		return noted, cause
+	case noted.Contains(now.Current, v):
+		return noted, ""
+	case noted.Current.HasTopicOf(now.Current):
+		return now, "the record keys have changed, as after an edit of the connector"
+	}
+	return now, ""
+}
+
+// digestSchemaID returns [note.Formats.SchemaID]. The registry's client has usually cached the id for the plan.
+func (c *keyChecker) digestSchemaID(o mark.Output, key keyDescription) string {
+	records := c.connected
+	if o.Contract != "" {
+		records = c.connectedForContracts
+	}
+	if records == nil || key.schema == nil {
+		return ""
+	}
+	sample, _, err := records.Key.Sample(key.topic, key.schema)
+	if err != nil { // the encoder reports it
+		return ""
+	}
+	return digest(string(sample))
+}
+
+// sampleVersion must be incremented if the same records get other digests. Release 0.4
 // stores the digests of version 1 without a version.
 const sampleVersion = 1
 
@@ -112,8 +156,12 @@ func (c *keyChecker) follow(id schema.ID, before, after *schema.Table) {
 		case after == nil:
 			deleteKeyNotes(c.marks, o)
 		case before != nil && len(after.Columns) > 0:
-			if old, now := c.describe(before, o), c.describe(after, o); old != now && noted.Contains(old, before.Version) {
-				c.store(o, note.Formats{Current: now, Previous: old, Until: before.Version})
+			if old, now := c.describe(before, o).Format, c.describe(after, o).Format; old != now && noted.Contains(old, before.Version) {
+				next := note.Formats{Current: now, Previous: old, Until: before.Version}
+				if noted.Current.Matches(now) { // the stream repeats the statement
+					next.SchemaID = noted.SchemaID
+				}
+				c.store(o, next)
 			}
 		}
 	}
@@ -139,13 +187,23 @@ func (c *keyChecker) adopt(tables []*schema.Table) {
 	for _, t := range tables {
 		for _, o := range c.marks.Outputs(t.ID, mark.Values) {
 			if existing[note.KeyFormat.Of(o).Name] {
-				c.store(o, note.Formats{Current: c.describe(t, o)})
+				c.store(o, note.Formats{Current: c.describe(t, o).Format})
 			}
 		}
 	}
 }
 
-func (c *keyChecker) describe(t *schema.Table, o mark.Output) note.Format {
+// keyDescription describes the keys of an output. The zero value means unknown.
+type keyDescription struct {
+	note.Format
+
+	// topic and schema are those that the encoder registers. The schema is nil if there is no key, or if
+	// each row has its own topic.
+	topic  string
+	schema *shape.Schema
+}
+
+func (c *keyChecker) describe(t *schema.Table, o mark.Output) keyDescription {
 	for _, published := range c.contracts {
 		if published.Topic == o.Contract {
 			return c.describeContract(t, published)
@@ -153,16 +211,16 @@ func (c *keyChecker) describe(t *schema.Table, o mark.Output) note.Format {
 	}
 	templates, err := c.records.Encoder.Templates(t)
 	if err != nil {
-		return note.Format{}
+		return keyDescription{}
 	}
 	row := layout.SampleRow(t, templates[0].Record)
 	branches := c.transforms.Explore(templates[0].Record, row, func([]shape.Value) error { return nil }).Branches
 	if len(branches) == 0 {
-		return note.Format{}
+		return keyDescription{}
 	}
 	r := branches[0]
 	if r.Key == nil || r.Key.IsNull() {
-		return note.Format{Topic: digest(r.Topic)}
+		return keyDescription{Format: note.Format{Topic: digest(r.Topic)}}
 	}
 	parts := []string{c.sampleKey(r.Topic, r.Key.Schema), printSample(r.Key, row)}
 	for _, i := range layout.Columns(r.Key) {
@@ -171,14 +229,18 @@ func (c *keyChecker) describe(t *schema.Table, o mark.Output) note.Format {
 	if r.Partition != nil && !r.Partition.IsNull() {
 		parts = append(parts, samplePartitions(t, r.Partition, row)...)
 	}
-	return note.Format{Topic: digest(r.Topic), Keys: digest(parts...)}
+	key := keyDescription{Format: note.Format{Topic: digest(r.Topic), Keys: digest(parts...)}}
+	if !r.RowTopic && !r.Key.Schema.Schemaless {
+		key.topic, key.schema = r.Topic, r.Key.Schema
+	}
+	return key
 }
 
-func (c *keyChecker) describeContract(t *schema.Table, published *contract.Contract) note.Format {
+func (c *keyChecker) describeContract(t *schema.Table, published *contract.Contract) keyDescription {
 	source := publish.SourceOf(published, t.ID)
 	columns, err := published.Bind(source, t)
 	if err != nil {
-		return note.Format{}
+		return keyDescription{}
 	}
 	key, _ := c.records.Encoder.ContractSchemas(published)
 	parts := []string{c.sampleKey(published.Topic, key)}
@@ -187,7 +249,7 @@ func (c *keyChecker) describeContract(t *schema.Table, published *contract.Contr
 			parts = append(parts, t.Columns[columns[i]].Name)
 		}
 	}
-	return note.Format{Topic: digest(published.Topic), Keys: digest(parts...)}
+	return keyDescription{note.Format{Topic: digest(published.Topic), Keys: digest(parts...)}, published.Topic, key}
 }
 
 // sampleKey returns a serialized key, or a substitute if it would contain an arbitrary schema id.

@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"go.uber.org/zap"
@@ -16,6 +19,8 @@ import (
 	"cdcd/internal/mark/note"
 	"cdcd/internal/test/env/configtest"
 	"cdcd/schema"
+	"cdcd/sink/format"
+	"cdcd/sink/registry"
 )
 
 // keySessions runs the key checkers of a connector with the table d.t.
@@ -24,6 +29,7 @@ type keySessions struct {
 	tracker  *schema.Tracker
 	marks    *mark.Recorder
 	observer *Observer
+	encoder  *format.Encoder
 	level4   bool
 	*keyChecker
 }
@@ -55,7 +61,14 @@ func (s *keySessions) restart(properties ...string) {
 		Scope: scope.New(&cfg), Logger: zap.NewNop(), Position: func() string { return "" }, HasLevel5: func() bool { return !s.level4 },
 	}))
 	s.observer = New(s.t.Context(), Config{Marks: s.marks})
-	if err := s.observer.Begin(s.t.Context(), Session{Connector: &cfg}); err != nil {
+	opened := cfg.Format
+	if err := config.OpenRegistries(s.t.Context(), &opened, nil); err != nil {
+		s.t.Fatal(err)
+	}
+	if s.encoder, err = format.NewEncoder(opened); err != nil {
+		s.t.Fatal(err)
+	}
+	if err := s.observer.Begin(s.t.Context(), Session{Connector: &cfg, Encoder: s.encoder}); err != nil {
 		s.t.Fatal(err)
 	}
 	s.keyChecker = s.observer.keys
@@ -113,6 +126,48 @@ func TestKeyChecker_Upgrade(t *testing.T) {
 		}
 		if edit == nil {
 			s.expectRow(before, 0) // a replay
+		}
+	}
+}
+
+func TestKeyChecker_NewRegistry(t *testing.T) {
+	const (
+		avro       = "io.confluent.connect.avro.AvroConverter"
+		jsonSchema = "io.confluent.connect.json.JsonSchemaConverter"
+		protobuf   = "io.confluent.connect.protobuf.ProtobufConverter"
+		contract   = "{topic: c, table: d.t, key: [k], fields: [{name: k, type: int64, from: v}]}"
+	)
+	var requests atomic.Int64
+	// startRegistry returns the URL of a registry that has used some ids.
+	startRegistry := func(used int) string {
+		memory := registry.NewMemory()
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			requests.Add(1)
+			memory.ServeHTTP(w, r)
+		}))
+		t.Cleanup(server.Close)
+		for range used {
+			body := strings.NewReader(`{"schema": "\"int\""}`)
+			memory.ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/subjects/other/versions", body))
+		}
+		return server.URL
+	}
+	for _, converter := range []string{avro, jsonSchema, protobuf} {
+		for _, output := range [][]string{nil, {"table.include.list", "d.other", "cdcd.contracts", contract}} {
+			in := func(url string) []string {
+				return append([]string{"key.converter", converter, "key.converter.schema.registry.url", url}, output...)
+			}
+			s := newKeySessions(t, in(startRegistry(0))...)
+			for _, step := range []struct{ used, want int }{{0, 0}, {1, 1}} {
+				s.restart(in(startRegistry(step.used))...)
+				if _, err := s.encoder.Plan(s.table()); err != nil {
+					t.Fatal(err)
+				}
+				before := requests.Load()
+				if s.expectRow(s.table(), step.want); requests.Load() != before {
+					t.Errorf("%s %q: the check has requested a schema that the plan does not use", converter, output)
+				}
+			}
 		}
 	}
 }

@@ -116,7 +116,7 @@ func (o *Observer) mirrorEnds(pull mark.PullEnds) {
 // Begin must precede all later events but Flush and End.
 func (o *Observer) Begin(ctx context.Context, s Session) (err error) {
 	o.session = s
-	o.keys, err = newKeyChecker(ctx, s.Connector.Format, o.marks, &o.checked)
+	o.keys, err = newKeyChecker(ctx, s.Connector.Format, s.Encoder, o.marks, &o.checked)
 	return err
 }
 

@@ -69,6 +69,7 @@ func listSamples() []sample {
 		pin(note.KeyFormat.Of(output), note.Formats{Current: note.Format{"1608", "2a9c"}}, "/key-format/d.t", "1608 2a9c"),
 		pin(note.KeyFormat.Of(output), note.Formats{Sample: 1, Current: note.Format{"1608aa", "98a7bb"}, Previous: note.Format{"1608", "2a9c"}, Until: 7},
 			"/key-format/d.t", "1:1608aa 98a7bb;7;1608 2a9c"),
+		pin(note.KeyFormat.Of(output), note.Formats{Sample: 1, Current: note.Format{"1608aa", "98a7bb"}, SchemaID: "cc"}, "/key-format/d.t", "1:1608aa 98a7bb cc"),
 		pin(note.KeyFormat.Of(output), note.Formats{}, "/key-format/d.t", " "),
 		pin(note.KeyFormat.Of(contract), note.Formats{Current: note.Format{Topic: "1608"}, Previous: note.Format{"1608", "2a9c"}, Until: 7},
 			"/key-format/d.t (contract c)", "1608 ;7;1608 2a9c"),

@@ -81,6 +81,9 @@ type Formats struct {
 	// release 0.4, with digests of 16 bits.
 	Sample  int
 	Current Format
+	// SchemaID is the digest of a key of Current with its schema's id, or "" if that is unknown. It is stored
+	// only with a Sample.
+	SchemaID string
 	// Previous applies to the table versions up to Until, whose rows the stream may repeat. Until is 0
 	// unless DDL has changed the format.
 	Previous Format
@@ -92,7 +95,7 @@ func (s Formats) Contains(f Format, v schema.Version) bool {
 	return s.Current.Matches(f) || (s.Until > 0 && s.Previous.Matches(f) && v <= s.Until)
 }
 
-var storedFormats = regexp.MustCompile(`^(?:([1-9]\d{0,8}):)?([0-9a-f]*) ([0-9a-f]*)(?:;(\d+);([0-9a-f]*) ([0-9a-f]*))?$`)
+var storedFormats = regexp.MustCompile(`^(?:([1-9]\d{0,8}):)?([0-9a-f]*) ([0-9a-f]*)(?: ([0-9a-f]+))?(?:;(\d+);([0-9a-f]*) ([0-9a-f]*))?$`)
 
 func asFormats() codec[Formats] {
 	encode := func(s Formats) (stored string) {
@@ -101,6 +104,9 @@ func asFormats() codec[Formats] {
 			stored, layout = strconv.Itoa(s.Sample)+":", "%s %s"
 		}
 		stored += fmt.Sprintf(layout, s.Current.Topic, s.Current.Keys)
+		if s.Sample > 0 && s.SchemaID != "" {
+			stored += " " + s.SchemaID
+		}
 		if s.Until > 0 {
 			stored += fmt.Sprintf(";%d;"+layout, s.Until, s.Previous.Topic, s.Previous.Keys)
 		}
@@ -111,14 +117,14 @@ func asFormats() codec[Formats] {
 		if m == nil {
 			return Formats{}, false
 		}
-		s := Formats{Current: Format{m[2], m[3]}}
+		s := Formats{Current: Format{m[2], m[3]}, SchemaID: m[4]}
 		s.Sample, _ = strconv.Atoi(m[1]) // 0 if absent
-		if m[4] == "" {
+		if m[5] == "" {
 			return s, true
 		}
-		until, err := strconv.ParseUint(m[4], 10, 64)
+		until, err := strconv.ParseUint(m[5], 10, 64)
 		if until > 0 { // release 0.4 wrote 0 for a table whose definition was unknown, which has no rows to repeat
-			s.Previous, s.Until = Format{m[5], m[6]}, schema.Version(until)
+			s.Previous, s.Until = Format{m[6], m[7]}, schema.Version(until)
 		}
 		return s, err == nil
 	}
