@@ -28,11 +28,11 @@ func (r *Recorder) expire() {
 	slices.SortFunc(dropped, func(a, b Mark) int { return b.Dropped.Compare(a.Dropped) })
 	var expired []Key
 	for i, m := range dropped {
-		if i >= maxDropped || (time.Since(m.Dropped) > maxDroppedAge && r.hasLevel5()) {
+		if i >= maxDropped || (time.Since(m.Dropped) > maxDroppedAge && r.HasLevel5()) {
 			expired = append(expired, m.Key)
 		}
 	}
-	if len(expired) > 0 && r.hasLevel5() {
+	if len(expired) > 0 && r.HasLevel5() {
 		filter := note.Expired.Get(&r.set)
 		for _, key := range expired {
 			filter.Add(key.Output)

@@ -54,7 +54,8 @@ func NewRecorder(cfg Config) *Recorder {
 	return &Recorder{storage: newStorage(cfg.Store), cfg: cfg, repeated: map[Key]bool{}, reads: map[schema.ID]int{}}
 }
 
-func (r *Recorder) hasLevel5() bool { return r.cfg.HasLevel5 != nil && r.cfg.HasLevel5() }
+// HasLevel5 reports whether the cluster can store the fields and notes of level 5.
+func (r *Recorder) HasLevel5() bool { return r.cfg.HasLevel5 != nil && r.cfg.HasLevel5() }
 
 // Warn logs a warning, and calls Add with its message.
 func (r *Recorder) Warn(log *zap.Logger, c Cause, message string, fields ...zap.Field) {
@@ -144,7 +145,7 @@ func (r *Recorder) Repeat(c Cause, text string, position func() string) {
 
 // mark records a cause. It appends the output to marked, unless the cause is a repetition.
 func (r *Recorder) mark(marked []Output, m Mark, recurs bool) []Output {
-	if m.Reason == Unverified && !r.hasLevel5() { // release 0.4 would count it as damage
+	if m.Reason == Unverified && !r.HasLevel5() { // release 0.4 would count it as damage
 		return append(marked, m.Output)
 	}
 	old, known := r.set.marks[m.Key]

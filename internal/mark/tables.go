@@ -44,7 +44,7 @@ func (r *Recorder) describe(m Mark) Mark {
 		}
 		m.Obstacle = r.findObstacle(m, t, traits)
 	}
-	if m.Output.IsAll() || m.Reason == Unverified || !r.hasLevel5() {
+	if m.Output.IsAll() || m.Reason == Unverified || !r.HasLevel5() {
 		m.Obstacle, m.OnlyRemoves = Obstacle{}, false
 	}
 	return m

@@ -2055,6 +2055,15 @@
   subsection: true
   entries:
     - match:
+        - "tables may differ from their contents"
+        - "the topics of a MERGE table's members lack the writes through that table"
+      remedy: >-
+        The binlog does not describe the contents of `MERGE`, `BLACKHOLE` and `MEMORY` tables, or of engines that store rows elsewhere, such as `FEDERATED`, `CONNECT` and Spider. Convert the table to InnoDB, or [verify it on a schedule](guides/auto-repair.md#verify-on-a-schedule). For a table that only carries events, list it in `cdcd.repair.exclude.list`. cdcd looks for `MERGE` tables only in the databases of captured MyISAM tables.
+    - match:
+        - "cannot check for members of MERGE tables"
+      remedy: >-
+        The stream continues. Grant `SELECT` on the `MERGE` tables, and run `cdcd check --connect`.
+    - match:
         - "a column rule follows its column to another name"
       remedy: >-
         Add the [new name](guides/hiding.md#renames) to the property, or remove the rule to publish the column.

@@ -40,9 +40,9 @@ var (
 
 // The notes about edits.
 var (
-	// KeyFormat holds digests of the topic and of sample keys. The first record with another key format in
-	// the same topic sets a mark. A start without a position replaces the note. DDL does too, but keeps one
-	// previous format for a replay.
+	// KeyFormat holds digests of the topic, of sample keys, and of their schema id. Below level 5, it has only
+	// the first two, with 16 bits each. The first record with another key format in the same topic sets a mark.
+	// A start without a position replaces the note. DDL does too, but keeps one previous format for a replay.
 	KeyFormat = newKind(Rule{Prefix: "key-format", Role: Evidence, Ends: Explicit, IfLost: MarksValues}, byOutputName(), asFormats())
 	// KeyDamaged means that the topic has received no record since Kafka damaged it. While that mark
 	// exists, the next record may have another key format, because the repair checks the keys.
