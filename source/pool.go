@@ -93,12 +93,12 @@ func (s Servers) Ask(ctx context.Context, statements ...string) ([][]sql.NullStr
 }
 
 func (s *Server) askSkippingMissing(ctx context.Context, statements []string) ([][]sql.NullString, error) {
-	rows, err := s.Ask(ctx, statements...)
+	rows, err := s.askRetryingDeadlock(ctx, statements...)
 	if !IsNoSuchTable(err) && !isDamagedTable(err) || !strings.HasPrefix(statements[0], schema.ShowCreate) {
 		return rows, err
 	}
 	for _, statement := range statements {
-		result, err := s.Query(ctx, statement)
+		result, err := s.askRetryingDeadlock(ctx, statement)
 		switch {
 		case IsNoSuchTable(err):
 			result = [][]sql.NullString{{{}, {}}}
@@ -110,6 +110,18 @@ func (s *Server) askSkippingMissing(ctx context.Context, statements []string) ([
 		rows = append(rows, result...)
 	}
 	return rows, nil
+}
+
+// askRetryingDeadlock repeats statements that only read. MySQL ends SHOW CREATE TABLE with a deadlock if
+// the table's database is being dropped.
+func (s *Server) askRetryingDeadlock(ctx context.Context, statements ...string) (rows [][]sql.NullString, err error) {
+	const maxAttempts = 3
+	for range maxAttempts {
+		if rows, err = s.Ask(ctx, statements...); !HasCode(err, mysql.ER_LOCK_DEADLOCK) {
+			break
+		}
+	}
+	return rows, err
 }
 
 // isDamagedTable reports whether the server cannot open a table because its files or its storage
