@@ -50,7 +50,7 @@ func (a *alteration) keepsRows(clauses []string) bool {
 	has := func(m method) bool {
 		return slices.ContainsFunc(clauses, func(clause string) bool { return findMethod(clause) == m })
 	}
-	hasColumn := func(matches func(schema.Column) bool) bool { return slices.ContainsFunc(a.after.Columns, matches) }
+	hasColumn := func(matches func(schema.Column) bool) bool { return slices.ContainsFunc(a.before.Columns, matches) }
 	isCopied := has(copies) || (!has(forbidsCopy) && (has(mayCopy) || a.after.Engine != "" || !slices.Equal(a.before.Key, a.after.Key)))
 	switch {
 	case has(unlisted), a.before.Engine != a.after.Engine:

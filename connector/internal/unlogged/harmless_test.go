@@ -75,6 +75,6 @@ func TestDetector_Unverified(t *testing.T) {
 	f("ALTER TABLE t MODIFY a BIGINT, RENAME n", "c:moved c:unverified", contract...)
 
 	mode = 0
-	f("ALTER TABLE t ADD x INT; ALTER TABLE dated ADD INDEX (at); ALTER TABLE dated ADD x INT, ALGORITHM=INSTANT", "")
+	f("ALTER TABLE t ADD x DATE; ALTER TABLE dated ADD INDEX (at); ALTER TABLE dated ADD x INT, ALGORITHM=INSTANT", "")
 	f("ALTER TABLE dated FORCE; ALTER TABLE t MODIFY e ENUM('1','2','3')", "dated:unverified t:unverified")
 }
