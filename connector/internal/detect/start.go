@@ -79,6 +79,11 @@ func (s *Start) NewPosition(ctx context.Context) error {
 		s.marks.BeginHistory()
 		o.tryMarkUsed(ctx, s.Tracker.Tables())
 	}
+	if p.Action == plan.ReloadTables && !p.SetByOperator { // otherwise the reset has set its marks
+		if err := s.doubtReloaded(ctx, p.Stored.Schema); err != nil {
+			return err
+		}
+	}
 	if o.lacksHistory {
 		s.marks.BeginHistory()
 		s.marks.Distrust(o.listOutputs(s.Tracker.Tables()))
