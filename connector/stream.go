@@ -150,7 +150,8 @@ func (s *session) streamConfig(info source.ServerInfo, verified *atomic.Bool, co
 
 // snapshotPipeline configures the pipeline for a snapshot's rows.
 func (s *session) snapshotPipeline(src Source) pipeline.Config {
-	placeholders := detect.NewPlaceholders(s.marks, s.info)
+	placeholders := detect.NewPlaceholders(s.marks, s.info, func() bool { return s.out.hasLevel(offsets.Level5) })
+	placeholders.MarkPostponed()
 	p := pipeline.Config{
 		Source: src, Encoder: s.encoder, Sink: s.out.sink, Metrics: snapshotPipelineMetrics{pipelineMetrics{s.deps.Metrics}}, State: s.at.state,
 		Workers: s.deps.Workers, QueueBytes: s.cfg.QueueBytes, Atomic: s.out.guarantee.StoresState(), EventIDs: s.cfg.EventIDs, Revisions: s.revisionSettings(),

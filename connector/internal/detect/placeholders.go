@@ -1,11 +1,13 @@
 package detect
 
 import (
+	"maps"
 	"slices"
 	"sync"
 
 	"cdcd/event"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/internal/server"
 	"cdcd/schema"
 	"cdcd/source"
@@ -17,23 +19,39 @@ const placeholderCause = "the binlog omitted columns of a row, so its record has
 // for concurrent use.
 type Placeholders struct {
 	marks    *mark.Recorder
-	expected bool // the next update would undo a repair
+	expected bool // the next update would undo a repair, so a note replaces the mark
+	canNote  func() bool
 
 	mu      sync.Mutex
 	outputs map[schema.ID][]mark.Output // the change topic, if it can have the mark
 }
 
-// NewPlaceholders returns the handler for a server.
-func NewPlaceholders(marks *mark.Recorder, info source.ServerInfo) *Placeholders {
-	return &Placeholders{marks: marks, expected: server.OmitsColumns(info), outputs: map[schema.ID][]mark.Output{}}
+// NewPlaceholders returns the handler for a server. canNote reports whether the cluster has level 5.
+func NewPlaceholders(marks *mark.Recorder, info source.ServerInfo, canNote func() bool) *Placeholders {
+	return &Placeholders{marks: marks, expected: server.OmitsColumns(info), canNote: canNote, outputs: map[schema.ID][]mark.Output{}}
 }
 
-// Notice returns the warning that replaces the marks on a server with partial row images, or "".
-func (p *Placeholders) Notice() string {
-	if !p.expected {
+// DescribePartialImages returns the notice that replaces the marks on a server with partial row images, or "".
+func DescribePartialImages(info source.ServerInfo) string {
+	if !server.OmitsColumns(info) {
 		return ""
 	}
-	return "binlog_row_image is not FULL, so records may have placeholders that cdcd does not repair; set it to FULL, and restart the connector"
+	return "binlog_row_image is " + info.RowImage + ", so records may have placeholders that cdcd does not repair; set it to FULL, and restart the connector"
+}
+
+// MarkPostponed marks the topics that got placeholders while the server was configured for partial row
+// images, if it no longer is.
+func (p *Placeholders) MarkPostponed() {
+	if p.expected {
+		return
+	}
+	outputs := slices.SortedFunc(maps.Keys(note.Placeholders.Keys(p.marks)), mark.Output.Compare)
+	if len(outputs) > 0 {
+		p.marks.Add(mark.Cause{Reason: mark.Values, Outputs: outputs}, "records have placeholders from before binlog_row_image was FULL")
+	}
+	for _, o := range outputs {
+		note.Placeholders.Of(o).Delete(p.marks)
+	}
 }
 
 // Observe handles an event with such a record. A repetition allocates nothing.
@@ -42,10 +60,13 @@ func (p *Placeholders) Observe(r *event.Rows) {
 	defer p.mu.Unlock()
 	id := r.Table.ID
 	outputs, known := p.outputs[id]
-	if !known {
+	if !known && (!p.expected || p.canNote()) {
 		// A contract rejects such a row.
 		outputs = slices.DeleteFunc(p.marks.Outputs(id, mark.Values), func(o mark.Output) bool { return o.Contract != "" })
 		p.outputs[id] = outputs
+		if p.expected && len(outputs) > 0 {
+			note.Placeholders.Of(outputs[0]).Set(p.marks, true)
+		}
 	}
 	if p.expected {
 		return

@@ -14,9 +14,10 @@ import (
 )
 
 type placeholderFixture struct {
-	marks *mark.Recorder
-	rows  *event.Rows
-	key   mark.Key
+	marks  *mark.Recorder
+	rows   *event.Rows
+	key    mark.Key
+	level5 bool
 }
 
 func newPlaceholderFixture(t *testing.T) *placeholderFixture {
@@ -29,7 +30,9 @@ func newPlaceholderFixture(t *testing.T) *placeholderFixture {
 }
 
 func (f *placeholderFixture) start(rowImage string) *Placeholders {
-	return NewPlaceholders(f.marks, source.ServerInfo{RowImage: rowImage})
+	p := NewPlaceholders(f.marks, source.ServerInfo{RowImage: rowImage}, func() bool { return f.level5 })
+	p.MarkPostponed()
+	return p
 }
 
 func TestPlaceholders_MarkWithoutAllocating(t *testing.T) {
@@ -37,5 +40,24 @@ func TestPlaceholders_MarkWithoutAllocating(t *testing.T) {
 	p := f.start("FULL")
 	if n := testing.AllocsPerRun(10, func() { p.Observe(f.rows) }); n > 0 || !f.marks.Has(f.key) {
 		t.Errorf("got %v allocations and the marks %v", n, f.marks.List())
+	}
+}
+
+func TestPlaceholders_PartialImagesPostponeMark(t *testing.T) {
+	f := newPlaceholderFixture(t)
+	p := f.start("NOBLOB")
+	p.Observe(f.rows)
+	if notes := f.marks.ListNotes(); len(notes) > 0 {
+		t.Errorf("got the notes %v below level 5", notes)
+	}
+	f.level5 = true
+	p.Observe(f.rows)
+	f.start("MINIMAL")
+	if f.marks.Len() > 0 {
+		t.Errorf("got the marks %v with partial row images", f.marks.List())
+	}
+	f.start("FULL")
+	if !f.marks.Has(f.key) || len(f.marks.ListNotes()) > 0 {
+		t.Errorf("got the marks %v and the notes %v with full row images", f.marks.List(), f.marks.ListNotes())
 	}
 }
