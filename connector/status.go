@@ -46,8 +46,10 @@ type Status struct {
 	Throttled string
 	// Hidden is a warning that a column is hidden only because of a former name.
 	Hidden string
-	State  event.State // the last durably stored position and progress
-	Server string      // the chosen server's host:port, if database.hostname is a list
+	// Placeholders is a notice that the server is configured for partial row images.
+	Placeholders string
+	State        event.State // the last durably stored position and progress
+	Server       string      // the chosen server's host:port, if database.hostname is a list
 	// Standbys describes the other servers of the list. It is nil until they have been checked.
 	Standbys *monitor.Standbys
 	// FromArchive is set while the connector reads the binlog archive instead of the server.

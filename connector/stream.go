@@ -31,6 +31,7 @@ func (s *session) stream(ctx context.Context, streaming *atomic.Bool) (result ou
 	if !s.cfg.Snapshot.Streams() {
 		return result, s.waitUntilStopped(ctx)
 	}
+	s.status.update(func(st *Status) { st.Placeholders = detect.DescribePartialImages(s.info) })
 	s.status.snapshotLetters.Store(s.at.state.SnapshotLetters)
 	s.status.signals.Store(s.at.state.Signals) // an idle stream commits nothing
 	for err == nil && !result.restarts() {

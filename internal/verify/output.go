@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cdcd/internal/mark"
+	"cdcd/internal/server"
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/spill"
@@ -44,6 +45,10 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	}
 	if err := r.prepareReads(ctx); err != nil {
 		return err
+	}
+	if server.OmitsColumns(v.db.Info()) {
+		r.table.comparer.ExpectPlaceholders()
+		r.topic.comparer.ExpectPlaceholders()
 	}
 	edited := r.applyEditTime()
 	var slots string // identifies the locator's results

@@ -18,15 +18,16 @@ const (
 type RunReport struct {
 	Counter       RowCounter `json:"counter"`
 	RowsPerSecond float64    `json:"rowsPerSecond,omitempty"`
-	FailedLink    string     `json:"failedLink,omitempty"` // the link of the connector's error, if known
-	Planned       bool       `json:"planned,omitempty"`    // the error describes a normal step, such as a restart by design
-	Unlogged      string     `json:"unlogged,omitempty"`   // why the binlog lacks changes of captured tables
-	Incomplete    string     `json:"incomplete,omitempty"` // why topics lack rows until a snapshot
-	LockWait      string     `json:"lockWait,omitempty"`   // which queries wait for a table lock
-	Throttled     string     `json:"throttled,omitempty"`  // a warning that a Kafka quota limits the connector
-	Hidden        string     `json:"hidden,omitempty"`     // a column that only a former name hides
-	Snapshot      *Progress  `json:"snapshot,omitempty"`   // nil unless a snapshot is running
-	Blocking      bool       `json:"blocking,omitempty"`   // the binlog is not read during Snapshot
+	FailedLink    string     `json:"failedLink,omitempty"`   // the link of the connector's error, if known
+	Planned       bool       `json:"planned,omitempty"`      // the error describes a normal step, such as a restart by design
+	Unlogged      string     `json:"unlogged,omitempty"`     // why the binlog lacks changes of captured tables
+	Incomplete    string     `json:"incomplete,omitempty"`   // why topics lack rows until a snapshot
+	LockWait      string     `json:"lockWait,omitempty"`     // which queries wait for a table lock
+	Throttled     string     `json:"throttled,omitempty"`    // a warning that a Kafka quota limits the connector
+	Hidden        string     `json:"hidden,omitempty"`       // a column that only a former name hides
+	Placeholders  string     `json:"placeholders,omitempty"` // a notice about partial row images
+	Snapshot      *Progress  `json:"snapshot,omitempty"`     // nil unless a snapshot is running
+	Blocking      bool       `json:"blocking,omitempty"`     // the binlog is not read during Snapshot
 
 	Verification *VerificationSummary `json:"verification,omitempty"` // nil if it would be empty
 }
