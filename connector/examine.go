@@ -168,6 +168,7 @@ func examineServer(ctx context.Context, cfg config.Config) (r target.Report, tab
 	contractcheck.ExamineTables(&cfg, info, tracker, &r)
 	r.Found = append(r.Found, advice.ExamineMasks(ctx, cfg, tables)...)
 	r.Found = append(r.Found, advice.ExamineKeys(ctx, cfg, tables)...)
+	r.Found = append(r.Found, advice.ExamineUnloggedColumns(info, &cfg, tables)...)
 	r.Found = append(r.Found, advice.ExamineEngines(ctx, &cfg, tables)...)
 	r.Found = append(r.Found, findUnmatchedEntries(ctx, srv, info, cfg.Filter, tables)...)
 	r.Found = append(r.Found, columnlist.FindUnmatched(cfg.Filter, tables).Findings()...)

@@ -10,6 +10,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
+	"cdcd/internal/base/message"
 	"cdcd/internal/contract/contractcheck"
 	"cdcd/internal/hide/columnlist"
 	"cdcd/schema"
@@ -119,20 +120,33 @@ func TableFields[T fmt.Stringer](ids []T) []zap.Field {
 
 // warnUnloggedColumns logs the captured columns whose values the server omits from updates.
 func (a *Advisor) warnUnloggedColumns(tracker *schema.Tracker, info source.ServerInfo) {
-	// MariaDB 11.4 logs generated columns with every change, but 11.8 only with inserts.
-	if info.Flavor != event.MariaDB || !info.Release.AtLeast(11, 8, 0) {
-		return
-	}
-	if columns := unloggedColumns(tracker.Tables(), a.Config.Filter); len(columns) > 0 {
+	if columns := unloggedColumns(info, tracker.Tables(), a.Config.Filter); len(columns) > 0 {
 		a.log.Warn("MariaDB 11.8 and later log generated columns for inserts only; updates publish null or unavailable.value.placeholder for them, and list them in the cdcd.unavailable header",
-			zap.Strings("columns", columns))
+			zap.Strings("columns", columns), zap.String("fix", unloggedColumnsFix))
 	}
+}
+
+const unloggedColumnsFix = "add these columns to column.exclude.list, and compute them in the consumers"
+
+// ExamineUnloggedColumns returns a finding about the captured columns whose values the server omits from updates.
+func ExamineUnloggedColumns(info source.ServerInfo, cfg *config.Config, tables []*schema.Table) []event.Finding {
+	columns := unloggedColumns(info, tables, cfg.Filter)
+	if len(columns) == 0 || !cfg.Snapshot.Streams() {
+		return nil
+	}
+	return []event.Finding{{
+		Text: "MariaDB 11.8 and later log generated columns for inserts only, so each update publishes placeholders and needs a repair: " + message.List(columns, maxListedColumns),
+		Fix:  unloggedColumnsFix,
+	}}
 }
 
 // unloggedColumns returns the qualified names of the captured generated columns, which
 // MariaDB 11.8 logs only for inserts. It omits NOT NULL columns: those are the period columns
 // of system versioning, which are always logged.
-func unloggedColumns(tables []*schema.Table, filter *config.Filter) (names []string) {
+func unloggedColumns(info source.ServerInfo, tables []*schema.Table, filter *config.Filter) (names []string) {
+	if info.Flavor != event.MariaDB || !info.Release.AtLeast(11, 8, 0) { // 11.4 logs them with every change
+		return nil
+	}
 	for _, t := range tables {
 		if !filter.HasChangeTopic(t.ID) {
 			continue
