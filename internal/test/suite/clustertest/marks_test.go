@@ -16,6 +16,7 @@ func (r *rig) awaitMarks(want ...string) {
 func (r *rig) checkNoFalseMarks() {
 	r.t.Helper()
 	r.awaitMarks()
+	r.checkNoFalseDoubts()
 	for _, n := range r.Nodes {
 		for line := range strings.Lines(n.Log.String()) {
 			if strings.Contains(line, "cleared marks") {
@@ -25,13 +26,26 @@ func (r *rig) checkNoFalseMarks() {
 	}
 }
 
+// checkNoFalseDoubts requires that only DDL has ever left a topic unverified.
+func (r *rig) checkNoFalseDoubts() {
+	r.t.Helper()
+	for _, n := range r.Nodes {
+		for line := range strings.Lines(n.Log.String()) {
+			if strings.Contains(line, "topics are unverified") && !strings.Contains(line, "kept the existing rows and values") {
+				r.t.Errorf("%s had a doubt: %s", n.ID, line)
+			}
+		}
+	}
+}
+
 // truncateNewTable sets the mark "removed" on a table that the checker ignores, and waits until a node has
-// logged it. The owner must run this release.
+// logged it. It also widens a column, which an earlier release must not see as a mark. The owner must run
+// this release.
 func (r *rig) truncateNewTable(name string) {
 	r.t.Helper()
 	table := r.db + "." + name
-	insert := "INSERT INTO " + table + " VALUES (1)" // the second one makes the topic equal again
-	r.server.Exec(r.t, "CREATE TABLE "+table+" (id INT PRIMARY KEY)", insert, "TRUNCATE "+table, insert)
+	insert := "INSERT INTO " + table + " VALUES (1, 1)" // the second one makes the topic equal again
+	r.server.Exec(r.t, "CREATE TABLE "+table+" (id INT PRIMARY KEY, n INT)", insert, "ALTER TABLE "+table+" MODIFY n BIGINT", "TRUNCATE "+table, insert)
 	r.Until(featureTimeout, "the mark of "+table+" is logged", func() bool {
 		for line := range strings.Lines(r.owner().Log.String()) {
 			if strings.Contains(line, "marked topics") && strings.Contains(line, table) {

@@ -86,6 +86,7 @@ func testUpgrade(t *testing.T, release released.Release) {
 	r.awaitMarks("finalized removed")
 	r.verifyTable("finalized", "--marked")
 	r.awaitMarks()
+	r.checkNoFalseDoubts()
 	if daemontest.Everything() {
 		r.refuses(n, old)
 	}
