@@ -314,6 +314,9 @@ func TestLedger(t *testing.T) {
 		{"two lost for one", exclude + `,s\.c\.(name|x)`, []string{"unread ALTER TABLE c DROP name, CHANGE ssn x TEXT", "load !! s.c.ssn no longer exists"}, 0, ""},
 		{"lost to displaced name", exclude + `,s\.c\.(name|x)`, []string{"unread " + shift, "load => c()"}, 0, ""},
 		{"lost to weaker displaced name", `column.exclude.list=s\.c\.(name|x); column.truncate.to.9.chars=s\.c\.ssn`, []string{"unread " + shift, "load !! s.c.name no longer exists"}, 0, ""},
+		{"lost to new name beside displaced one", exclude + `,s\.c\.(name|x)`, []string{
+			"unread ALTER TABLE c CHANGE ssn x TEXT, ADD ssn TEXT AFTER id, CHANGE name y TEXT AFTER x", "load !! s.c.name no longer exists",
+		}, 0, ""},
 		{"lost beside displaced name", exclude + `,s\.c\.(name|x)`, []string{
 			"ALTER TABLE c ADD note TEXT", "unread ALTER TABLE c DROP note, CHANGE name note TEXT, CHANGE ssn x TEXT, ADD ssn TEXT", "load !! no longer exists",
 		}, 0, ""},

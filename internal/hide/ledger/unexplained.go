@@ -96,9 +96,13 @@ func (l *Ledger) findSuspects(before, after *schema.Table) []suspect {
 			displaced = append(displaced, s)
 		}
 	}
-	for i, s := range missing { // a missing column may have kept its position, and taken a displaced column's name
+	// If the displaced columns explain all new names, a missing one may have kept its position and taken their name.
+	hasOtherName := slices.ContainsFunc(added, func(x part) bool {
+		return !slices.ContainsFunc(displaced, func(d suspect) bool { return d.candidates[0] == x })
+	})
+	for i, s := range missing {
 		x := s.source
-		if slices.ContainsFunc(displaced, func(d suspect) bool { return after.Column(d.source.name().Column) == x.index }) &&
+		if !hasOtherName && slices.ContainsFunc(displaced, func(d suspect) bool { return after.Column(d.source.name().Column) == x.index }) &&
 			haveSameType(before.Columns[x.index], after.Columns[x.index]) {
 			missing[i].candidates = append(slices.Clone(added), part{after, x.index})
 		}
