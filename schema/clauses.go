@@ -33,6 +33,8 @@ func (t *Tracker) Clauses(d DDL) (tables []ID, clauses []string) {
 		clauses = append(clauses, "DROP INDEX")
 	case k == createIndex && containsAny(lead, "UNIQUE"):
 		clauses = append(clauses, "ADD UNIQUE")
+	case k == createIndex && containsAny(lead, "FULLTEXT"):
+		clauses = append(clauses, "ADD FULLTEXT")
 	case k == createIndex:
 		clauses = append(clauses, "ADD INDEX")
 	}
@@ -70,9 +72,9 @@ func nameObject(clause []token) string {
 	rest := clause[1:]
 	_, namesPeriod := periodName(rest)
 	switch {
-	case rest[0].isAny("INDEX", "KEY", "FULLTEXT", "SPATIAL"):
+	case rest[0].isAny("INDEX", "KEY", "SPATIAL"):
 		return "INDEX"
-	case rest[0].isAny("COLUMN", "UNIQUE", "PRIMARY", "FOREIGN", "CHECK", "CONSTRAINT"), startsWith(rest, "SYSTEM", "VERSIONING"), namesPeriod, isPeriod(rest):
+	case rest[0].isAny("COLUMN", "FULLTEXT", "UNIQUE", "PRIMARY", "FOREIGN", "CHECK", "CONSTRAINT"), startsWith(rest, "SYSTEM", "VERSIONING"), namesPeriod, isPeriod(rest):
 		return strings.ToUpper(rest[0].text)
 	case clause[0].is("RENAME"):
 		return "TABLE"

@@ -190,12 +190,15 @@ func (r *Recorder) logMarked(m Mark, outputs []Output) {
 	if len(outputs) == 0 {
 		return
 	}
-	text := "marked topics that may differ from their tables"
+	text, fix := "marked topics that may differ from their tables", zap.Skip()
 	if m.Reason == Unverified {
 		text = "topics are unverified"
 	}
+	if m.Reason == Unverified && !r.HasLevel5() {
+		fix = zap.String("fix", "run cdcd verify; cdcd does not store this state until the cluster is finalized")
+	}
 	r.cfg.Logger.Info(text, zap.String("reason", string(m.Reason)), zap.Int("count", len(outputs)),
-		zap.Stringers("outputs", outputs[:min(len(outputs), maxLogged)]), zap.String("cause", m.Cause), zap.String("position", m.Position))
+		zap.Stringers("outputs", outputs[:min(len(outputs), maxLogged)]), zap.String("cause", m.Cause), zap.String("position", m.Position), fix)
 }
 
 // MarksOf returns the marks of an output.

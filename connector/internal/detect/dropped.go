@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 
+	"go.uber.org/zap"
+
 	"cdcd/connector/internal/routing"
 	"cdcd/internal/mark"
 	"cdcd/schema"
@@ -61,7 +63,9 @@ func (o *Observer) Durable(v schema.Version) {
 func (o *Observer) WatchRemoved(ctx context.Context) {
 	for {
 		if ready := o.removals.takeDurable(); len(ready) > 0 {
-			_ = o.clearRemoved(ctx, ready)
+			if err := o.clearRemoved(ctx, ready); err != nil && ctx.Err() == nil {
+				o.cfg.Logger.Info("cannot check whether the topics of removed tables have records", zap.Error(err))
+			}
 		}
 		select {
 		case <-ctx.Done():

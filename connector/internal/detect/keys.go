@@ -139,7 +139,8 @@ func (c *keyChecker) store(o mark.Output, f note.Formats) {
 	note.KeyFormat.Of(o).Set(c.marks, f)
 }
 
-// digest begins with the result of [routing.Digest], which release 0.4 stores.
+// digest begins with the result of [routing.Digest], which release 0.4 stores. It needs no key, because
+// its input is what any consumer of the topic reads.
 func digest(parts ...string) string {
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
 	return hex.EncodeToString(sum[:])

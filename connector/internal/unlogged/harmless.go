@@ -32,7 +32,7 @@ func findMethod(clause string) method {
 		"RENAME TABLE", "LOCK", "ALGORITHM DEFAULT":
 		return inPlace
 	case "ADD UNIQUE", "ADD FOREIGN", "ADD CHECK", "ADD CONSTRAINT", // without IGNORE, a violation fails the statement
-		"DROP FOREIGN", "DROP CHECK", "DROP CONSTRAINT",
+		"ADD FULLTEXT", "DROP FOREIGN", "DROP CHECK", "DROP CONSTRAINT",
 		"ADD COLUMN", "DROP COLUMN", "MODIFY COLUMN", "CHANGE COLUMN", // see keepsColumn
 		"FORCE", "OPTIMIZE", "ENGINE", "ROW_FORMAT", // see keepsRows
 		"SET STATEMENT": // it can set alter_algorithm
@@ -51,17 +51,35 @@ func (a *alteration) keepsRows(clauses []string) bool {
 		return slices.ContainsFunc(clauses, func(clause string) bool { return findMethod(clause) == m })
 	}
 	hasColumn := func(matches func(schema.Column) bool) bool { return slices.ContainsFunc(a.before.Columns, matches) }
-	isCopied := has(copies) || (!has(forbidsCopy) && (has(mayCopy) || a.after.Engine != "" || !slices.Equal(a.before.Key, a.after.Key)))
+	isCopied := has(copies) || (!has(forbidsCopy) && (has(mayCopy) || a.mayAlwaysCopy()))
 	switch {
 	case has(unlisted), a.before.Engine != a.after.Engine:
 		return false
-	case hasColumn(func(c schema.Column) bool { return c.Generated }):
+	case hasColumn(func(c schema.Column) bool { return c.Generated && !c.Implicit }):
 		// A copy computes them with the session's settings. Definitions lack the expressions and their inputs.
 		return !isCopied && !slices.Contains(clauses, "MODIFY COLUMN") && !slices.Contains(clauses, "CHANGE COLUMN")
 	case hasColumn(func(c schema.Column) bool { return c.Type == schema.TypeDate || c.Type == schema.TypeDatetime }):
 		return !isCopied || a.strict // otherwise a copy replaces invalid dates
 	}
 	return true
+}
+
+// maxIndexBytes is the length above which MariaDB hashes a unique key.
+const maxIndexBytes = 3072
+
+// mayAlwaysCopy reports whether the server may copy the table for clauses that are otherwise in place.
+func (a *alteration) mayAlwaysCopy() bool {
+	isHashed := func(ix schema.Index) bool {
+		var length int64
+		for _, name := range ix.Columns {
+			if i := a.before.Column(name); i >= 0 {
+				length += 4 * capacity(&a.before.Columns[i])
+			}
+		}
+		return ix.Unique && (ix.Hash || length > maxIndexBytes)
+	}
+	return a.before.Engine != "" || !slices.Equal(a.before.Key, a.after.Key) ||
+		(a.flavor == schema.FlavorMariaDB && slices.ContainsFunc(a.before.Indexes, isHashed))
 }
 
 // keepsColumn reports whether the column with a name, which either definition may lack, keeps its values.
@@ -116,7 +134,7 @@ func (s *statement) findKept(a *alteration, o mark.Output) kept {
 	}
 	hasNulls := keepsNulls(&s.cfg.Connector.Format)
 	isChanged := func(name string) bool { return !a.keepsColumn(name, hasNulls) }
-	// A key, a filter or a contract's field also changes if its column is added or dropped.
+	// A key or a contract's field also changes if its column is added or dropped.
 	isReplaced := func(name string) bool {
 		return !a.keepsColumn(name, hasNulls) || (a.before.Column(name) < 0) != (a.after.Column(name) < 0)
 	}
@@ -138,16 +156,17 @@ func (s *statement) findKept(a *alteration, o mark.Output) kept {
 			keys = append(keys, a.after.Columns[i].Name)
 		}
 		values = s.listPublished(a, o.Table)
-		if s.cfg.Connector.Format.Transforms.DropsRows() {
-			keys = append(keys, values...)
+		if len(s.cfg.Connector.Format.Transforms) > 0 { // a value may select the records, their topic or their partition
+			keys = append(keys, slices.DeleteFunc(slices.Clone(values), func(name string) bool { return a.before.Column(name) < 0 && !isChanged(name) })...)
 		}
+		former := s.noteFormerColumns(o.Table, a)
+		isReused := func(name string) bool { return a.before.Column(name) < 0 && former.precedes(a.before, name) }
+		isChanged = func(name string) bool { return isReused(name) || !a.keepsColumn(name, hasNulls) }
 	}
 	switch {
 	case slices.ContainsFunc(keys, isReplaced):
 		return keptNothing
 	case slices.ContainsFunc(values, isChanged):
-		return keptKeys
-	case o.Contract == "" && s.reusesName(a, o.Table):
 		return keptKeys
 	}
 	return keptAll
@@ -161,10 +180,4 @@ func (s *statement) listPublished(a *alteration, id schema.ID) (names []string) 
 		}
 	}
 	return names
-}
-
-// reusesName reports whether old records may have values for an added column.
-func (s *statement) reusesName(a *alteration, id schema.ID) bool {
-	former := s.noteFormerColumns(id, a)
-	return slices.ContainsFunc(s.listPublished(a, id), func(name string) bool { return a.before.Column(name) < 0 && former.precedes(a.before, name) })
 }

@@ -48,6 +48,11 @@ func TestDetector_Unverified(t *testing.T) {
 	f("ALTER IGNORE TABLE t ADD x INT", "t:unverified")
 	f("REPAIR LOCAL TABLE t, d.u EXTENDED", "t:unverified u:unverified")
 	f("ALTER TABLE g ADD x INT; CREATE INDEX i ON g (s) ALGORITHM COPY; OPTIMIZE TABLE g; ALTER TABLE m ADD INDEX (b)", "g:unverified g:unverified g:unverified m:unverified")
+	f("CREATE FULLTEXT INDEX i ON g (s)", "g:unverified")
+	f("ALTER TABLE g ADD UNIQUE (h), ALGORITHM=INPLACE; ALTER TABLE g COMMENT 'x'", "g:unverified")
+	f("ALTER TABLE t ADD x INT; ALTER TABLE t DROP a", "t:unverified",
+		"transforms", "p", "transforms.p.type", "io.debezium.transforms.partitions.PartitionRouting",
+		"transforms.p.partition.payload.fields", "change.a", "transforms.p.partition.topic.num", "3")
 	f("SET STATEMENT alter_algorithm=COPY FOR ALTER TABLE g ADD INDEX (s)", "g:unverified")
 	f("CREATE TABLE _t_gho LIKE t; RENAME TABLE t TO _t_del, _t_gho TO t", "t:unverified")
 
