@@ -160,6 +160,9 @@ func (s *Set) Remove(selected Selector, by string) Update {
 	if by != Dismissal {
 		return u
 	}
+	if selected.Reason.IsDamage() {
+		u.Delete = s.matchUnverified(u.Delete, selected.Through)
+	}
 	for _, d := range u.Delete {
 		m := s.marks[d.Key]
 		if m.MayLackRows() {
@@ -173,6 +176,26 @@ func (s *Set) Remove(selected Selector, by string) Update {
 		}
 	}
 	return u
+}
+
+// matchUnverified changes a dismissal of marks, so that it ends the state [Unverified] of exactly the
+// outputs that lose their last mark. The operator has accepted that those differ, and has not selected others.
+func (s *Set) matchUnverified(selected []Deletion, through Serial) (all []Deletion) {
+	dismissed := map[Key]bool{}
+	for _, d := range selected {
+		if !d.Reason.IsDamage() {
+			continue
+		}
+		all, dismissed[d.Key] = append(all, d), true
+		remains := slices.ContainsFunc(Reasons(), func(reason Reason) bool {
+			_, exists := s.marks[Key{d.Output, reason}]
+			return exists && reason.IsDamage() && !dismissed[Key{d.Output, reason}]
+		})
+		if m, ok := s.marks[Key{d.Output, Unverified}]; ok && !remains && m.Serial <= through {
+			all = append(all, Deletion{m.Key, m.Serial})
+		}
+	}
+	return all
 }
 
 const (

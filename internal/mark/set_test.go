@@ -1,0 +1,29 @@
+package mark
+
+import (
+	"math"
+	"strings"
+	"testing"
+)
+
+func TestRemove_DismissesUnverifiedWithTheLastMark(t *testing.T) {
+	var set Set
+	for table, reasons := range map[string][]Reason{"a": {Unverified}, "b": {Unverified, Verify}, "c": {Unverified, Verify, Removed}} {
+		for _, reason := range reasons {
+			set.Apply(Update{Put: []Mark{{Key: Key{Output{Table: tableID(table)}, reason}}}})
+		}
+	}
+	for reason, want := range map[Reason]string{
+		"":         "b verify, b unverified, c removed, c verify, c unverified",
+		Verify:     "b verify, b unverified, c verify",
+		Unverified: "a unverified, b unverified, c unverified",
+	} {
+		var got []string
+		for _, d := range set.Remove(Selector{Reason: reason, Through: math.MaxUint64}, Dismissal).Delete {
+			got = append(got, d.Output.Table.Name+" "+string(d.Reason))
+		}
+		if strings.Join(got, ", ") != want {
+			t.Errorf("reason %q: got %q, want %s", reason, got, want)
+		}
+	}
+}
