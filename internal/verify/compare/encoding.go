@@ -10,12 +10,12 @@ import (
 
 const reasonEncoding = "the record has no schema, and was written with another unit, scale or JSON type"
 
-// encoding is what a consumer must know to read a field of a record without a schema. It is zero if the
+// encoding holds the facts that a consumer needs for a field of a record without a schema. It is zero if the
 // records have a schema.
 type encoding struct {
 	kind  decode.Kind
 	unit  string // the seconds per unit of a date or time that is a number
-	scale int    // of a decimal that is written without its point
+	scale int    // the scale of a decimal that is written without its point
 }
 
 func (e encoding) isSchemaless() bool { return e != encoding{} }
