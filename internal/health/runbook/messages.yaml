@@ -166,7 +166,7 @@
         - "was logged in statement format"
         - "may have changed captured tables"
       remedy: >-
-        A session used [`STATEMENT` or `MIXED` format](guides/marks.md#changes-without-row-events). If you do not need the table, add it to `table.exclude.list`. Otherwise set `binlog_format=ROW` on the server and in all sessions, and [skip the transaction](guides/runbook.md#skip-a-transaction). If the message contains a `GRANT`, first run it and restart the connector, which may be enough. On MariaDB, add history partitions manually instead of with `AUTO`.
+        A session used `STATEMENT` or `MIXED` format. If you do not need the table, such as pt-table-checksum's `percona.checksums`, add it to `table.exclude.list`. Otherwise set `binlog_format=ROW` on the server and in all sessions, and [skip the transaction](guides/runbook.md#skip-a-transaction). If the message contains a `GRANT`, first run it and restart the connector, which may be enough. On MariaDB, add history partitions manually instead of with `AUTO`.
     - match:
         - "the server wrote an incident event"
       remedy: >-
@@ -926,7 +926,7 @@
     - match:
         - "so replicated changes are not published"
       remedy: >-
-        Enable `log_replica_updates` and restart the server, or capture the source. Then [repair the topics](guides/runbook.md#repair-the-topics), because the [unlogged changes](guides/marks.md#changes-without-row-events) are lost.
+        Enable `log_replica_updates` and restart the server, or capture the source. Then [repair the topics](guides/runbook.md#repair-the-topics), because the unlogged changes are lost.
     - match:
         - "the server may purge"
         - "the binlog files that the connector needs take"
@@ -1269,7 +1269,7 @@
     - match:
         - "a trigger that no longer exists may have changed"
       remedy: >-
-        Later DDL hides the table's triggers at the time of a [change in statement format](guides/marks.md#changes-without-row-events), or the search for such DDL failed. If a trigger wrote to a captured table, [repair the topics](guides/runbook.md#repair-the-topics).
+        Later DDL hides the table's triggers at the time of a change in statement format, or the search for such DDL failed. If a trigger wrote to a captured table, [repair the topics](guides/runbook.md#repair-the-topics).
     - match:
         - "omits how many rows were deleted"
       remedy: >-
@@ -2032,7 +2032,7 @@
 
 - title: Changes in statement format
   note: |-
-    The connector stops if a statement that was logged as SQL [may have changed a captured table](guides/marks.md#changes-without-row-events). See [binlog errors](#binlog-errors).
+    The connector stops if a statement that was logged as SQL may have changed a captured table. That includes stored functions, and writes to views or tables with triggers. See [binlog errors](#binlog-errors).
 
 - title: Changes that the server does not log
   note: |-
