@@ -98,9 +98,11 @@ type evidence struct {
 	recorded     extent // the commit that raft had at the start
 	foreign      bool   // no transaction of this connector is open before the baseline
 
-	gaps      []gap // in ascending order; they await readGaps
-	inspected int64 // the end offset of the last fetch of a gap
-	shared    bool  // a gap was unreadable or had an unknown producer, so further gaps are ignored
+	gaps       []gap  // in ascending order; they await readGaps
+	beforeGaps extent // the value of committed that raft must keep until then
+	tail       tail
+	inspected  int64 // the end offset of the last fetch of a gap
+	shared     bool  // a gap was unreadable or had an unknown producer, so further gaps are ignored
 
 	manifest manifestEntry // the last commit of the earlier sessions, or the zero value
 	search   commitSearch

@@ -67,7 +67,7 @@ func (c *watchedConnector) open(t *testing.T) {
 	sink, err := c.target.Open(t.Context(), target.Hooks{Committed: func(event.State) {}, Health: func(error) {}})
 	check(t, err)
 	t.Cleanup(func() { _ = sink.Close() })
-	c.sink, c.recorder = sink, mark.NewRecorder(mark.Config{Store: c, Logger: zap.NewNop()})
+	c.sink, c.recorder = sink, mark.NewRecorder(mark.Config{Store: c, Logger: zap.NewNop(), Position: func() string { return "" }})
 	report := func(cause string, topics []string) {
 		if !slices.Equal(topics, []string{c.topic.Name}) {
 			t.Errorf("damaged topics: %v", topics)

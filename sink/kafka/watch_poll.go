@@ -99,6 +99,11 @@ func (w *watch) checkInherited(ctx context.Context) {
 		}
 	}
 	for range maxStartFetches {
+		if !w.readGaps(ctx) {
+			break
+		}
+	}
+	for range maxStartFetches {
 		if !w.searchCommits(ctx, w.newProbes(w.needsSearch)) {
 			break
 		}

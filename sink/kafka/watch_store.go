@@ -172,8 +172,13 @@ func (w *watch) pullEnds(maxBytes int, since time.Time) (ends map[string]string,
 func (t *watchedTopic) encodeEnds() string {
 	ends := topicEnds{Generation: t.identity.Generation, Changed: t.changed.Unix(), Partitions: make([]extent, len(t.partitions))}
 	for i, p := range t.partitions {
-		if ends.Partitions[i] = p.committed; p.inherited && p.unread.End != p.committed.End {
+		switch {
+		case p.inherited && p.unread.End != p.committed.End:
 			ends.Partitions[i] = p.unread
+		case p.hasGap():
+			ends.Partitions[i] = p.beforeGaps
+		default:
+			ends.Partitions[i] = p.committed
 		}
 	}
 	text, _ := json.Marshal(ends) // these types cannot fail
