@@ -41,6 +41,8 @@ type Config struct {
 	DataDir  string // node.data, where the archiver records the stores that it has used; may be ""
 	// Tables returns the captured tables of the schema history. It may be nil.
 	Tables func(context.Context) ([]schema.ID, error)
+	// MarkUnverified leaves all outputs of the connector unverified. It may be nil.
+	MarkUnverified func(ctx context.Context, cause string) error
 }
 
 // Sources applies gtid.source.*. The Sources of connector/config implement it.
@@ -105,6 +107,8 @@ type Archiver struct {
 	preferred    source.Endpoint // the server that is ahead of a stalled one
 	avoided      source.Endpoint // the server that could not send its binlog
 	skipToNeeded bool            // the transaction after the head does not fit, and is not needed
+
+	archived sync.Map // its keys are the endpoints of earlier chains, until one omits captured tables
 
 	listed chan listedStore // passes the result of a listing to watchStores
 

@@ -67,6 +67,7 @@ func (a *Archiver) planChain(ctx context.Context, all servers, v view) (*chain, 
 			zap.Stringer("server", s.Endpoint), zap.String("gtids", start.lacking))
 	}
 	c.skipped, a.skipToNeeded = a.skipToNeeded, false
+	a.archived.Store(s.Endpoint, true)
 	a.tracker.beginChain(start, a.cfg.Source.List != nil)
 	v.intact = start.Position
 	return c, c.checkCoverage(ctx, all, v)

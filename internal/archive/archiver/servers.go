@@ -46,7 +46,7 @@ func (a *Archiver) dialServers(ctx context.Context) (servers, error) {
 		if errs = append(errs, err); err == nil {
 			usable = append(usable, s)
 		}
-		a.reportUnlogged(e, err)
+		a.reportUnlogged(ctx, e, err)
 	}
 	if len(usable) == 0 {
 		return nil, errors.Join(errs...)
@@ -54,11 +54,21 @@ func (a *Archiver) dialServers(ctx context.Context) (servers, error) {
 	return usable, nil
 }
 
-// reportUnlogged logs a warning if err means that a server omits captured tables.
-func (a *Archiver) reportUnlogged(e source.Endpoint, err error) {
-	if errors.Is(err, server.ErrUnlogged) && a.tracker.shouldLog("unlogged "+e.String(), err.Error()) {
-		a.log.Warn("the archiver cannot use a server that omits captured tables; any earlier segments from it may lack changes", zap.Error(err),
-			zap.String("fix", "if the connector reads those segments, run cdcd verify NAME --repair"))
+// reportUnlogged logs a warning if err means that a server omits captured tables. If the archiver has used that
+// server, it also leaves the outputs unverified, once.
+func (a *Archiver) reportUnlogged(ctx context.Context, e source.Endpoint, err error) {
+	if !errors.Is(err, server.ErrUnlogged) {
+		return
+	}
+	if _, used := a.archived.Load(e); used && a.cfg.MarkUnverified != nil {
+		markErr := a.cfg.MarkUnverified(ctx, "the binlog archive has segments from a server that now omits captured tables")
+		if markErr == nil { // otherwise the next inspection repeats it
+			a.archived.Delete(e)
+		}
+		err = errors.Join(err, markErr)
+	}
+	if a.tracker.shouldLog("unlogged "+e.String(), err.Error()) {
+		a.log.Warn("the archiver cannot use a server that omits captured tables; any earlier segments from it may lack changes", zap.Error(err))
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	"cdcd/internal/test/env/tier"
 	"cdcd/internal/test/env/wait"
 	"cdcd/schema"
+	"cdcd/source"
 )
 
 // The replica would log the changes of shop.absent as empty transactions, or not at all.
@@ -107,4 +108,28 @@ func TestArchiver_FilterAddedDuringChain(t *testing.T) {
 	f.stop()
 	f.start()
 	f.awaitTracker("a warning after the restart", func(t *tracker) bool { return t.logged["unlogged "+replica.Addr()].text != "" })
+}
+
+func TestReportUnlogged_MarksOncePerUse(t *testing.T) {
+	used, unused, calls := source.Endpoint{Host: "a"}, source.Endpoint{Host: "b"}, 0
+	a := New(nil, zap.NewNop())
+	a.cfg = &Config{MarkUnverified: func(context.Context, string) error {
+		calls++
+		if calls == 1 {
+			return errors.New("no leader")
+		}
+		return nil
+	}}
+	a.archived.Store(used, true)
+	a.reportUnlogged(t.Context(), unused, server.ErrUnlogged)
+	a.reportUnlogged(t.Context(), used, errNoBinlog)
+	if calls != 0 {
+		t.Fatalf("got %d marks for an unused server and another error", calls)
+	}
+	for range 3 {
+		a.reportUnlogged(t.Context(), used, server.ErrUnlogged)
+	}
+	if calls != 2 {
+		t.Errorf("got %d calls, want a failed one and its retry", calls)
+	}
 }
