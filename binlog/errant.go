@@ -14,6 +14,7 @@ import (
 	"cdcd/internal/position"
 	"cdcd/internal/position/errant"
 	"cdcd/internal/position/gtid"
+	"cdcd/internal/position/loss"
 	"cdcd/schema"
 )
 
@@ -141,12 +142,13 @@ func adaptErrant(cfg Config, pos event.Position, executed, purged, skipped *gtid
 	}
 	cfg.Logger.Info("failover: ignoring errant transactions that changed no captured row and no definition",
 		zap.Stringer("missing", removed), zap.Stringer("skipped", added))
+	doubt := mark.OfAll(loss.Uncompared.Mark())
 	if unverified := added.Intersect(purged); !unverified.Empty() {
-		cfg.Logger.Warn("skipping purged errant transactions; if the replica was rebuilt since cdcd read them, run cdcd verify NAME --repair",
+		cfg.Marks.Warn(cfg.Logger, doubt, "skipping purged errant transactions; if the replica was rebuilt since cdcd read them, run cdcd verify NAME --repair",
 			zap.Stringer("gtids", unverified))
 	}
 	if unverified := cfg.Errant.SelectArchived(removed); !unverified.Empty() {
-		cfg.Logger.Warn("ignoring errant transactions that were classified in the archive; if you have added tables since then, run cdcd verify NAME --repair",
+		cfg.Marks.Warn(cfg.Logger, doubt, "ignoring errant transactions that were classified in the archive; if you have added tables since then, run cdcd verify NAME --repair",
 			zap.Stringer("gtids", unverified))
 	}
 	cfg.Errant.MarkRead(removed)
@@ -158,7 +160,8 @@ func adaptErrant(cfg Config, pos event.Position, executed, purged, skipped *gtid
 		id, err := gtid.ParseMySQLSet(w.GTID)
 		gone := err == nil && removed.Includes(id)
 		if gone && read.HasSource(w.Source()) { // the source's other transactions lose their witness
-			cfg.Marks.Warn(cfg.Logger, mark.OfAll(mark.Source), "the server lacks the last transaction of a source, so a restored primary may go undetected; if it was restored, run cdcd verify NAME --repair",
+			cfg.Marks.Warn(cfg.Logger, mark.OfAll(loss.Abandoned.Mark()),
+				"the server lacks the last transaction of a source, so a restored primary may go undetected; if it was restored, run cdcd verify NAME --repair",
 				zap.String("gtid", w.GTID))
 		}
 		return gone

@@ -148,14 +148,20 @@ func compareFileSize(ctx context.Context, query queryFunc, file string, size uin
 // VerifyFingerprint returns an [ErrPurged] if the transactions before p were replaced since p was read.
 // [Open] does so for its start position.
 func VerifyFingerprint(ctx context.Context, cfg Config, p event.Position) error {
+	_, err := CompareHistory(ctx, cfg, p)
+	return err
+}
+
+// CompareHistory is like [VerifyFingerprint], but also reports whether the server had anything to compare.
+func CompareHistory(ctx context.Context, cfg Config, p event.Position) (compared bool, _ error) {
 	_, err := verifyFingerprint(ctx, cfg.withDefaults(), p)
 	switch {
 	case errors.Is(err, ErrReplaced):
-		return binlogResetError(p) // without the advice to resume at p
-	case errors.Is(err, errWitnessPending):
-		return nil
+		return true, binlogResetError(p) // without the advice to resume at p
+	case errors.Is(err, errWitnessPending), errors.Is(err, errUncompared):
+		return false, nil
 	}
-	return err
+	return err == nil, err
 }
 
 // verifyFingerprint returns an [ErrPurged] if the binlog was replaced since p was read, unless

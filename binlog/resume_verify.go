@@ -203,14 +203,44 @@ func (t *Tailer) verifyPending(ctx context.Context) error {
 		return nil
 	}
 	switch _, err := searchWitnesses(ctx, t.cfg, t.last); {
-	case err == nil, errors.Is(err, errWitnessPending):
-		t.witnessPending = err != nil
+	case t.acceptFingerprint(err):
 		return nil
 	case errors.Is(err, ErrReplaced):
 		return err
 	default:
 		return fmt.Errorf("%w: %s", errConnectionLost, err.Error()) // the next connection reports a permanent cause
 	}
+}
+
+// acceptFingerprint records the result of verifyFingerprint, and reports whether the fingerprint is usable.
+func (t *Tailer) acceptFingerprint(err error) bool {
+	isPending, isUncompared := errors.Is(err, errWitnessPending), errors.Is(err, errUncompared)
+	if err != nil && !isPending && !isUncompared {
+		return false
+	}
+	t.witnessPending, t.uncompared = isPending, t.uncompared || isUncompared
+	return true
+}
+
+// historyChecker is an optional extension of [Tables] for a caller that stores its positions.
+type historyChecker interface {
+	// CheckUncompared is called before the stream follows a history that may differ from that of a position.
+	// The definitions are those of that position.
+	CheckUncompared(at event.Position) error
+}
+
+// verifyStart is called when the server has accepted a dump.
+func (t *Tailer) verifyStart(ctx context.Context) error {
+	if err := t.verifyPending(ctx); err != nil || !t.uncompared {
+		return err
+	}
+	if checker, ok := t.cfg.Tables.(historyChecker); ok {
+		if err := checker.CheckUncompared(t.last); err != nil {
+			return err
+		}
+	}
+	t.uncompared = false
+	return nil
 }
 
 // verifyFile returns an error if the server has another file of the same name.

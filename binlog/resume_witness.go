@@ -171,6 +171,8 @@ type witnessSearch struct {
 	differs bool
 }
 
+func isFound(w witnessSearch) bool { return w.offset != 0 }
+
 func (w *witnessSearch) visit(s *txnScanner) (done bool) {
 	switch {
 	case s.txn.GTID != w.want.GTID:
@@ -307,15 +309,21 @@ func (c Config) isCompared(w *witness.Txn) bool {
 // errWitnessPending accompanies a usable fingerprint if the server may still log the GTID of a witness.
 var errWitnessPending = errors.New("the server has not logged the last transaction that the connector read")
 
+// errUncompared accompanies a usable fingerprint if the server has neither the position's file nor a witness.
+var errUncompared = errors.New("the server's binlog has nothing to compare with the position")
+
 // searchWitnesses returns an [ErrPurged] if the server has another transaction under the GTID of a
 // witness of p. Otherwise it returns a fingerprint for p that needs no further search, if it can.
 //
-// It accepts a binlog that begins after such a GTID, as that of a newly built replica may. If the
-// binlog has not reached it, the error is errWitnessPending.
+// It accepts a binlog that begins after such a GTID, as that of a newly built replica may, but returns
+// errUncompared if that applies to all. If the binlog has not reached one, the error is errWitnessPending.
 func searchWitnesses(ctx context.Context, cfg Config, p event.Position) (string, error) {
 	f := witness.Parse(p.Fingerprint)
-	if len(f.Txns) == 0 || p.GTIDs == nil {
+	if p.GTIDs != nil && p.GTIDs.String() == "" { // nothing can have been undone
 		return p.Fingerprint, nil
+	}
+	if len(f.Txns) == 0 || p.GTIDs == nil {
+		return p.Fingerprint, errUncompared
 	}
 	h, err := inspectHistory(ctx, cfg)
 	if err != nil {
@@ -338,13 +346,17 @@ func searchWitnesses(ctx context.Context, cfg Config, p event.Position) (string,
 			f.Txns[i], f.Offset = found.logged, found.offset
 		}
 	}
+	if err == nil && !slices.ContainsFunc(results, isFound) {
+		err = errUncompared
+	}
 	if !f.Verified {
 		return p.Fingerprint, err
 	}
-	if f.File, err = describeFile(ctx, cfg, h.End.Position); errors.Is(err, ErrPurged) {
-		return p.Fingerprint, nil
+	var fileErr error
+	if f.File, fileErr = describeFile(ctx, cfg, h.End.Position); errors.Is(fileErr, ErrPurged) {
+		return p.Fingerprint, err
 	}
-	return f.String(), err
+	return f.String(), cmp.Or(fileErr, err)
 }
 
 func reusedGTIDError(w witness.Txn, p event.Position) error {

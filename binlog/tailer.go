@@ -10,6 +10,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/binlog/internal/witness"
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/mark"
@@ -149,9 +150,12 @@ type Tailer struct {
 	fromFiles   bool // opened by OpenFiles
 
 	lastFile       fileIdentity
-	beatFile       fingerprint // the binlog up to the last heartbeat, while last has no offset
-	checkedAt      time.Time   // time of the last check for RESET MASTER
-	witnessPending bool        // see verifyPending
+	beatFile       fingerprint  // the binlog up to the last heartbeat, while last has no offset
+	checkedAt      time.Time    // time of the last check for RESET MASTER
+	witnessPending bool         // see verifyPending
+	uncompared     bool         // the caller has yet to learn of an errUncompared
+	storedFile     fileIdentity // the file in the fingerprint of the caller's position
+	uncheckedAt    string       // the last GTID set at which checkIncident has failed
 }
 
 // Open connects and requests the binlog from cfg.Start. Permanent errors, such as a denied
@@ -162,6 +166,9 @@ type Tailer struct {
 func Open(ctx context.Context, cfg Config) (*Tailer, error) {
 	cfg = cfg.withDefaults()
 	t := newTailer(cfg)
+	if stored, ok := parseFingerprint(cfg.Start, cfg.Server); ok && witness.Parse(cfg.Start.Fingerprint).Verified {
+		t.storedFile = stored.fileIdentity
+	}
 	return t, t.connectOrFallBack(ctx)
 }
 
@@ -217,9 +224,8 @@ func (t *Tailer) connect(ctx context.Context) error {
 	}
 	plan.abandoned = t.abandoned
 	verified, err := verifyFingerprint(ctx, t.cfg, t.last)
-	t.witnessPending = errors.Is(err, errWitnessPending)
 	var s *dumpStream
-	if err == nil || t.witnessPending {
+	if t.acceptFingerprint(err) {
 		t.last.Fingerprint = verified
 		s, err = t.openVerified(ctx, &plan)
 	}
@@ -228,7 +234,7 @@ func (t *Tailer) connect(ctx context.Context) error {
 	}
 	rc := t.readerConfig()
 	rc.startVerified, rc.lastFile = !plan.verify.IsZero(), &t.lastFile
-	rc.verifyFile, rc.verifyStart = t.verifyFile, t.verifyPending
+	rc.verifyFile, rc.verifyStart = t.verifyFile, t.verifyStart
 	r, err := newReader(rc, s, t.last)
 	if err == nil && plan.request.File == "" {
 		err = t.checkIncident(ctx, r)
@@ -302,9 +308,12 @@ func (t *Tailer) recordHeartbeat(beat event.Heartbeat) {
 	}
 }
 
-// replaceHeartbeat returns a commit instead of beat if Config.Errant has changed since the last one,
+// replaceHeartbeat returns a commit instead of beat if the fingerprint has changed since the last one,
 // because the caller stores nothing while the server is idle.
 func (t *Tailer) replaceHeartbeat(beat event.Heartbeat) event.Item {
+	if pos, ok := t.moveFingerprint(); ok {
+		return event.Commit{Position: pos}
+	}
 	line := t.cfg.Errant.Line()
 	if t.cfg.Errant == nil || line == errant.Line(t.last.Fingerprint) {
 		return beat
@@ -313,6 +322,21 @@ func (t *Tailer) replaceHeartbeat(beat event.Heartbeat) event.Item {
 	pos := t.last
 	pos.Fingerprint = errant.WithLine(pos.Fingerprint, line)
 	return event.Commit{Position: pos}
+}
+
+// moveFingerprint returns t.last with the file of the last heartbeat, if the position has no offset and the
+// caller knows another file. A purge of that file would leave nothing to compare.
+func (t *Tailer) moveFingerprint() (_ event.Position, ok bool) {
+	_, stores := t.cfg.Tables.(historyChecker)
+	file, pos := t.beatFile, t.last
+	if !stores || pos.File != "" || t.witnessPending || file.fileIdentity != t.reader.identity || file.fileIdentity == t.storedFile || t.reader.replay != nil {
+		return pos, false
+	}
+	f := witness.Parse(pos.Fingerprint)
+	file.server, file.instance = t.cfg.Server, t.cfg.Instance
+	f.File, f.Verified, f.Offset = file.String(), true, 0
+	pos.Server, pos.Fingerprint, t.storedFile = t.cfg.Server, f.String(), file.fileIdentity
+	return pos, true
 }
 
 // Poll is like Next, but does not wait for an idle server. It returns a nil item:

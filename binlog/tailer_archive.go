@@ -58,6 +58,7 @@ type detour struct {
 	entered  bool   // a chain was opened successfully
 
 	checkedSeams []string // see checkSeams
+	uncompared   bool     // one of them had nothing to compare
 
 	// The next fields apply to one position, and are reset when the Tailer advances.
 
@@ -297,6 +298,9 @@ func (t *Tailer) returnToServer(ctx context.Context) error {
 	}
 	if err := t.connectOrFallBack(ctx); err != nil {
 		return err
+	}
+	if t.detour.entered { // the server has purged the archived transactions, so only checkSeams can compare
+		t.uncompared = t.detour.uncompared
 	}
 	if t.detour.adapted { // the caller compares its position with the server's
 		t.reader.yield(event.Commit{Position: t.last})

@@ -11,6 +11,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/mark"
 	"cdcd/internal/position"
 )
 
@@ -29,8 +30,9 @@ func (t *Tailer) checkIncident(ctx context.Context, r *reader) error {
 		return ctx.Err()
 	case r.replay != nil && errors.Is(err, archive.ErrUnavailable):
 		return err
-	default:
-		t.cfg.Logger.Warn("cannot check the binlog archive for an incident event, which would mean that the binlog lacks changes", zap.Stringer("position", t.last), zap.Error(err))
+	case t.uncheckedAt != t.last.GTIDs.String(): // each reconnect repeats the check
+		t.uncheckedAt = t.last.GTIDs.String()
+		t.cfg.Marks.Warn(t.cfg.Logger, mark.OfAll(mark.Unverified), "cannot check the binlog archive for an incident event, which would mean that the binlog lacks changes", zap.Stringer("position", t.last), zap.Error(err))
 	}
 	return nil
 }

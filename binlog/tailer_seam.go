@@ -11,7 +11,9 @@ import (
 	"cdcd/binlog/internal/witness"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/mark"
 	"cdcd/internal/position"
+	"cdcd/internal/position/loss"
 )
 
 // seam is a position at which a Tailer leaves the archived binlog of one timeline for another
@@ -71,8 +73,13 @@ func isAhead(p, other event.Position) bool {
 // checkSeam compares the open timeline after a seam with next, or with the server if next is nil.
 func (t *Tailer) checkSeam(ctx context.Context, start event.Position, next *archive.Range) error {
 	txns, origin, err := t.readAfterSeam(ctx, start)
-	if err != nil || len(txns) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(txns) == 0 {
+		t.detour.uncompared = true
+		t.cfg.Marks.Add(mark.OfAll(loss.Uncompared.Mark()), "the binlog archive changes to a history that cdcd cannot compare, so a restore would go unnoticed")
+		return nil
 	}
 	server, err := inspectHistory(ctx, t.cfg)
 	if err != nil {

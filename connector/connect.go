@@ -13,6 +13,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/internal/server/failover"
 	"cdcd/source"
 )
@@ -83,6 +84,7 @@ func (r *runner) checkUnloggedWrites(ctx context.Context, db *database, findings
 	if err != nil || len(rows) > 0 {
 		return err
 	}
+	r.markAll(ctx, mark.Unverified, "the server has accepted writes without logging them", stored.State)
 	if stored.State.Position.Server != db.info.ServerID {
 		return failover.SettingsError{Err: fmt.Errorf("%w. If this server has replaced the source, its writes are not logged, so run cdcd verify NAME --repair afterwards", findings)}
 	}

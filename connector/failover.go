@@ -14,7 +14,7 @@ import (
 	"cdcd/internal/mark"
 	"cdcd/internal/position"
 	"cdcd/internal/position/errant"
-	"cdcd/internal/server"
+	"cdcd/internal/position/loss"
 	"cdcd/source"
 )
 
@@ -31,6 +31,7 @@ type translator struct {
 
 	untranslated  event.Position // the last argument of translatePosition
 	foreignOffset string         // its file:offset if that belongs to another server, for messages
+	compared      bool           // the last call of verifyReached has recognized the position's history
 }
 
 // mayLag reports whether the connected server may be a lagging replica that has not reached pos
@@ -124,24 +125,6 @@ func (t *translator) readFingerprint(ctx context.Context, srv *source.Server, in
 	return fingerprint, nil
 }
 
-// rejectDiverged replaces an ErrLagging if the server has continued without the missing transactions,
-// and does not replicate. A dump would also fail with an ErrPurged.
-func (t *translator) rejectDiverged(ctx context.Context, srv *source.Server, info source.ServerInfo, v position.Verdict, err error) error {
-	if !v.Diverged || !errors.Is(err, source.ErrLagging) {
-		return err
-	}
-	switch replicates, queryErr := server.IsReplicating(ctx, srv, info); {
-	case queryErr != nil, info.Galera:
-		return errors.Join(err, queryErr)
-	case replicates:
-		return fmt.Errorf("%w. If this server was promoted, run STOP ALL SLAVES on it, because it has reused the sequence numbers of the missing transactions", err)
-	}
-	return fmt.Errorf("%w: %w %s, which was read from the previous server", binlog.ErrPurged, errDiverged, v.Missing)
-}
-
-// errDiverged accompanies the [binlog.ErrPurged] of a failover that has lost transactions.
-var errDiverged = errors.New("it has continued without")
-
 // verifyReached checks that the server has the transactions before a position at which no dump starts.
 func (t *translator) verifyReached(ctx context.Context, srv *source.Server, info source.ServerInfo, need position.Need) (position.Verdict, error) {
 	v, err := source.CheckNeed(ctx, srv, info, need, position.Retained)
@@ -156,7 +139,8 @@ func (t *translator) verifyReached(ctx context.Context, srv *source.Server, info
 	}
 	cfg := t.fingerprintConfig(srv, info)
 	cfg.Capture = t.cfg.Filter.Table
-	return v, binlog.VerifyFingerprint(ctx, cfg, pos)
+	t.compared, err = binlog.CompareHistory(ctx, cfg, pos)
+	return v, err
 }
 
 func (t *translator) fingerprintConfig(srv *source.Server, info source.ServerInfo) binlog.Config {
@@ -168,7 +152,8 @@ func (t *translator) fingerprintConfig(srv *source.Server, info source.ServerInf
 }
 
 func (t *translator) warnUndetectedRestore(cause error) {
-	t.log.Warn("a restored primary may go undetected until the connector has read one of its transactions; if it was restored, run cdcd verify --repair", zap.Error(cause))
+	t.marks.Warn(t.log, mark.OfAll(loss.Uncompared.Mark()),
+		"a restored primary may go undetected until the connector has read one of its transactions", zap.Error(cause))
 }
 
 // adaptGTIDs verifies a position without a valid offset, and adapts it to the harmless errant transactions

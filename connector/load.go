@@ -14,6 +14,7 @@ import (
 	"cdcd/connector/internal/plan"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/internal/reset/rewind"
 	"cdcd/schema"
 	"cdcd/source"
@@ -25,6 +26,7 @@ import (
 func (s *session) resume(ctx context.Context) (*startPoint, error) {
 	state := s.plan.State
 	tracker := newTracker(s.info, trackerOptions(&s.cfg)...)
+	lostRaft := s.plan.InRaft == 0 && s.out.guarantee.StoresState()
 	tables, err := s.loadStartHistory(ctx)
 	if err == nil {
 		err = s.out.restoreTracker(tracker, tables, state.Schema)
@@ -50,10 +52,21 @@ func (s *session) resume(ctx context.Context) (*startPoint, error) {
 	if err := s.openLedger(ctx, b, tables, state.Position); err != nil {
 		return nil, err
 	}
+	if s.gainsFingerprint(state.Position) {
+		if err := s.checkDefinitions(ctx, b, state.Position); err != nil {
+			return nil, err
+		}
+		s.markFirstFingerprint(b.state)
+	}
+	if lists := tracker.Lists(); lostRaft && (lists == "" || lists == routing.UnknownLists) {
+		s.marks.Put(mark.After(b.state, mark.Output{}, mark.Unverified, "the data directory was lost, and the state topic lacks the previous include and exclude lists"))
+	}
 	if err := b.ledger.Start(false); err != nil {
 		return nil, err
 	}
-	if entries := b.ledger.TakeEntries(); len(entries) > 0 {
+	entries := b.ledger.TakeEntries()
+	entries = append(entries, s.forgetContradicted(tracker)...)
+	if len(entries) > 0 {
 		if err := s.out.storeTables(ctx, entries); err != nil {
 			return nil, err
 		}
@@ -75,6 +88,9 @@ func (s *session) initialize(ctx context.Context) (b *startPoint, err error) {
 	if s.plan.Action == plan.ReloadTables {
 		if requested, err = s.translator.translatePosition(ctx, s.srv, s.info, state.Position); err != nil {
 			return nil, err
+		}
+		if s.gainsFingerprint(requested) {
+			s.markFirstFingerprint(event.State{Position: requested, Schema: s.plan.History})
 		}
 	}
 	history, err := s.loadStartHistory(ctx)

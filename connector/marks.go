@@ -4,17 +4,14 @@ import (
 	"context"
 	"errors"
 
-	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/connector/internal/detect"
 	"cdcd/connector/internal/routing"
 	"cdcd/connector/internal/scope"
-	"cdcd/event"
 	"cdcd/internal/base/message"
 	"cdcd/internal/mark"
 	"cdcd/offsets"
 	"cdcd/retry"
-	"cdcd/source"
 )
 
 func (c *Connector) newRecorder() *mark.Recorder {
@@ -57,7 +54,7 @@ func (s Offsets) Marks(plan ResetPlan) mark.Update { return s.describeReset(plan
 func (s Offsets) describeReset(plan ResetPlan) detect.Reset {
 	return detect.Reset{
 		Last: s.lastState(), Kafka: s.kafkaState(), Next: plan.State, Tables: s.Raft.Tables,
-		HasRun: s.Raft.Tables > 0 || s.Kafka.Last != nil, LacksPosition: plan.lacksPosition, Cancelled: s.cancelledJobs(plan.State),
+		HasRun: s.Raft.Tables > 0 || s.Kafka.Last != nil, LacksPosition: isUndone(plan.loss), Cancelled: s.cancelledJobs(plan.State),
 	}
 }
 
@@ -67,28 +64,6 @@ func (s Offsets) describeReset(plan ResetPlan) detect.Reset {
 func (c TopicChange) NoteReplaced(marks *mark.Set, parseReplaced func() (config.Config, error)) mark.Update {
 	recorder := routing.Recorder{Config: &c.Config, Key: c.Key, Durable: true}
 	return detect.NoteReplaced(marks, recorder, recordedAt(c.History, c.Stored.Schema).lists, parseReplaced)
-}
-
-// markFailure marks all outputs if the error of a session shows that published changes were undone. The
-// next session may find no evidence of that.
-func (r *runner) markFailure(ctx context.Context, err error) {
-	// Another server of a list may have the transactions that a replica or a promoted server lacks.
-	isLost := errors.Is(err, source.ErrReset) && !r.selector.UsesReplica() || errors.Is(err, errDiverged) && r.servers == nil
-	switch {
-	case err == nil, isRetryable(err):
-	case isLost, errors.Is(err, binlog.ErrReplaced):
-		r.markUndone(ctx, detect.LostTransactions, r.status.lastState())
-	case errors.Is(err, ErrUndecided), errors.Is(err, ErrUndoneSplit):
-		r.markUndone(ctx, "the server rolled back a transaction whose rows were published", r.status.lastState())
-	}
-}
-
-// markUndone stores a [mark.Source] of all outputs, even if the connector is stopping.
-func (r *runner) markUndone(ctx context.Context, cause string, after event.State) {
-	r.connector.marks.Put(mark.After(after, mark.Output{}, mark.Source, cause))
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
-	defer cancel()
-	_ = r.connector.marks.Flush(ctx) // Put has logged the mark, and a running recorder retries
 }
 
 // flushMarks stores the marks of a connector that has failed, even if that must wait for an election.

@@ -47,6 +47,9 @@ func (r *binlogReader) recoverDefinition(ctx context.Context, instance string, e
 		return outcome{}, fmt.Errorf("%w. This definition was already read from the server for transaction %s and later", err, u.Group)
 	}
 	r.status.setPhase(Starting, err)
+	if errors.Is(err, schema.ErrMismatch) {
+		r.marks.Add(mark.Of(mark.Values, u.Table).At(u.Group), "DDL that the binlog lacks has changed the table, and may have changed its existing values")
+	}
 	t, rejection, queryErr := r.verifyDefinition(ctx, instance, u)
 	switch {
 	case queryErr != nil:

@@ -26,6 +26,9 @@ func TestDefine_UnloggedLabel(t *testing.T) {
 			server.Exec(t, "INSERT INTO d.t VALUES (3, 'new', 'a'), (4, 'new', 'a,b')")
 			l.run(t, cfg, 4, "", nil)
 			l.wrote(t, `{"id":1,"e":"new","s":"a"}`, `{"id":2,"e":"sent","s":"a"}`, `{"id":3,"e":"new","s":"a"}`, `{"id":4,"e":"new","s":"a,b"}`)
+			if len(l.logged("marked topics that may differ from their tables")) != 1 {
+				t.Error("want a mark for the unlogged statement")
+			}
 
 			// A later ALTER means that the server's definition may not be that of the row.
 			unlogged("e ENUM('new','sent','lost')")

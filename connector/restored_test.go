@@ -276,6 +276,39 @@ func testRestoredDataDirectory(r *restorable) {
 	r.expectStop()
 }
 
+// A copy with a new identity differs from a lagging replica only in having no source.
+func TestRun_RestoredCopy(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	for _, v := range daemontest.Variants(mysqltest.MariaDB1011, mysqltest.MySQL97) {
+		t.Run(string(v), func(t *testing.T) {
+			p := newPair(t, v)
+			p.write("CREATE DATABASE d", "CREATE TABLE d.t (id INT, pad TEXT)")
+			p.replica.Exec(t, "STOP REPLICA")
+			r := &restorable{t: t, server: p.source, cfg: liveConfig(t, p.source, `d\.t`)}
+			r.begin()
+			r.insert(1, 2)
+			r.expectRows(1, 2)
+			r.server, r.cfg = p.replica, liveConfig(t, p.replica, `d\.t`)
+			r.insert(3)
+
+			const marked = "marked topics that may differ from their tables"
+			r.run(t, r.cfg, 3, "session ended; restarting from the last stored state", nil)
+			if len(r.logged(marked)) > 0 {
+				t.Error("a stopped replica has set a mark")
+			}
+			p.replica.Exec(t, "RESET REPLICA ALL")
+			r.expectStop()
+			if errs := r.logged("connector failed"); len(r.logged(marked)) != 1 || len(errs) != 1 || !strings.Contains(errs[0], "--to now") {
+				t.Errorf("got %d marks and the errors %q, want one mark and the restore procedure", len(r.logged(marked)), errs)
+			}
+
+			gone := liveConfig(t, p.replica, `d\.t`, "database.hostname", daemontest.Address(t)+","+p.replica.Addr())
+			r.run(t, gone, 3, marked, nil)
+		})
+	}
+}
+
 // A replica of a restored primary has the reused GTIDs too, so it must not replace the primary.
 func TestRun_RestoredPrimaryInList(t *testing.T) {
 	daemontest.SkipUnlessEverything(t)

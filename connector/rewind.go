@@ -16,7 +16,9 @@ import (
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/hide/ledger"
+	"cdcd/internal/mark"
 	"cdcd/internal/position"
+	"cdcd/internal/position/loss"
 	"cdcd/internal/prune"
 	"cdcd/internal/reset/rewind"
 	"cdcd/internal/server"
@@ -52,9 +54,9 @@ type ResetPlan struct {
 	// Archived is set by [Offsets.Move] if only the binlog archive has the position.
 	Archived bool
 
-	lacksPosition  bool  // the server lacks transactions before the replaced position
-	omitsBranches  bool  // see [rewind.Result.OmitsBranches]; Summary reports it too
-	fingerprintErr error // a [binlog.ErrIncompleteFingerprint], which Summary reports too
+	loss           loss.Kind // of the replaced position
+	omitsBranches  bool      // see [rewind.Result.OmitsBranches]; Summary reports it too
+	fingerprintErr error     // a [binlog.ErrIncompleteFingerprint], which Summary reports too
 }
 
 // Rewind plans a reset to the first transaction, in binlog order, that committed at or after a
@@ -103,6 +105,7 @@ func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offset
 	if err != nil {
 		return ResetPlan{}, err
 	}
+	lost := probe.findLoss(last.Position, read)
 	if at := last.Position; len(read) == 0 && at.GTIDs != nil && probe.mayLag(probe.info, at) {
 		return ResetPlan{}, fmt.Errorf("%w: the server has not reached the connector's position %s; wait for it, or discard that position with a reset to \"now\"", ErrNoReset, at)
 	}
@@ -135,13 +138,15 @@ func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offset
 		state.Signals.Handled = []event.Position{found.End}
 	}
 	state.Position, state.Schema = found.Position, found.Version
-	lacksPosition := probe.lacksHistory(last.Position, read)
-	if !lacksPosition {
+	if !isUndone(lost) {
 		request.Binlog.Start = request.Read
 	}
 	state.Position.Fingerprint, err = binlog.Fingerprint(ctx, request.Binlog, probe.info.Position)
 	if err != nil && !errors.Is(err, binlog.ErrIncompleteFingerprint) {
 		return ResetPlan{}, err
+	}
+	if lost == loss.Uncompared { // a new fingerprint would hide that from the stream
+		state.Position.Fingerprint = keepWitnesses(last.Position.Fingerprint)
 	}
 	var summary string
 	switch {
@@ -158,7 +163,7 @@ func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offset
 	}
 	return ResetPlan{
 		State: state, Tables: found.Tables, Summary: strings.TrimSpace(summary),
-		fingerprintErr: err, lacksPosition: lacksPosition, omitsBranches: found.OmitsBranches,
+		fingerprintErr: err, loss: lost, omitsBranches: found.OmitsBranches,
 	}, nil
 }
 
@@ -280,7 +285,7 @@ func (s Offsets) Move(ctx context.Context, cfg config.Config, level offsets.Leve
 	if err != nil {
 		return plan, err
 	}
-	plan.lacksPosition = probe.lacksHistory(last.Position, read)
+	plan.loss = probe.findLoss(last.Position, read)
 	// Outside a list, another MariaDB server may be unrelated and reuse the sequence numbers.
 	plan.State.Signals, err = probe.signalsAfterReset(ctx, last, level, cfg.Servers != nil || cfg.Flavor == event.MySQL)
 	return plan, err
@@ -359,11 +364,21 @@ func (s *serverProbe) validPositions(ctx context.Context, keepAhead bool, positi
 	return valid, nil
 }
 
-// lacksHistory reports whether the server lacks transactions that the connector may have published, also
-// before a rewind to p. valid is the result of validPositions for p.
-func (s *serverProbe) lacksHistory(p event.Position, valid []event.Position) bool {
-	return !p.IsZero() && (len(valid) == 0 || binlog.LacksWitness(s.info.Position, p))
+// findLoss returns the loss of a position that is about to be discarded. It includes the transactions that the
+// connector may have published before a rewind to p. valid is the last result of validPositions, which is for p.
+func (s *serverProbe) findLoss(p event.Position, valid []event.Position) loss.Kind {
+	switch {
+	case p.IsZero():
+	case len(valid) == 0, binlog.LacksWitness(s.info.Position, p):
+		return loss.Abandoned
+	case !s.compared:
+		return loss.Uncompared
+	}
+	return loss.None
 }
+
+// isUndone reports whether the result of findLoss means that the topics have changes that the server lacks.
+func isUndone(kind loss.Kind) bool { return kind.Mark() == mark.Source }
 
 // checkReached returns nil if the server has the transactions that were read before p.
 func (s *serverProbe) checkReached(ctx context.Context, p event.Position) error {
@@ -397,7 +412,9 @@ func (s Offsets) planWithRestoreCheck(ctx context.Context, cfg config.Config, to
 	if probe, _, dialErr := dialProbe(ctx, cfg, last.Position); dialErr == nil {
 		defer probe.srv.Close()
 		read, queryErr := probe.validPositions(ctx, false, last.Position)
-		plan.lacksPosition = queryErr == nil && probe.lacksHistory(last.Position, read)
+		if queryErr == nil {
+			plan.loss = probe.findLoss(last.Position, read)
+		}
 	}
 	return plan, nil
 }

@@ -63,11 +63,13 @@ type memory struct {
 
 	rolledBack    map[string]bool    // IDs of rolled-back source transactions
 	recovered     []*schema.Table    // missing definitions that were read from the server
+	contradicted  []schema.ID        // tables whose stored definitions the next start must discard
 	unrecoverable map[schema.ID]bool // tables for which the server had no usable definition
 
 	delayed          bool // snapshot.delay.ms has elapsed for the next blocking snapshot
 	databasesChecked bool // a check for newly captured databases has found no tables, or timed out
-	markedRestore    bool // the current wait for a candidate has marked a restored primary
+
+	marked string // the last cause of markAll since a session started
 }
 
 // checkSplitRollback returns ErrUndoneSplit if s covers part of a transaction that was rolled back.

@@ -16,6 +16,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/position"
+	"cdcd/internal/position/loss"
 	"cdcd/internal/server/failover"
 	"cdcd/internal/server/monitor"
 	"cdcd/source"
@@ -40,7 +41,7 @@ func (r *runner) stopWatch(ctx context.Context, s *session, watch *serverWatch, 
 		return cause
 	case errors.Is(err, position.ErrReassigned) && s != nil && !s.translator.storesFingerprints:
 		return err // the next session would have no witness to compare on another server
-	case isUnresumable(err) && !r.selector.AffectsAll(err):
+	case isUnresumable(err) && r.decideLoss(err).Action != loss.Stop:
 		return r.selector.Reject(err)
 	}
 	return err
@@ -64,13 +65,11 @@ func (r *runner) chooseServer(ctx context.Context, cfg *config.Config, state eve
 				st.Standbys = nil
 			}
 		})
-		if r.selector.FoundRestored() && !r.memory.markedRestore {
-			r.memory.markedRestore = true
-			r.markUndone(ctx, detect.LostTransactions, state)
+		if reason := r.selector.FindMark(); reason != "" {
+			r.markAll(ctx, reason, detect.LostTransactions, state)
 		}
 		return err
 	}
-	r.memory.markedRestore = false
 	cfg.Host, cfg.Port = chosen.Host, chosen.Port
 	r.reportServer(chosen.String())
 	if state.Position.IsZero() && cfg.Snapshot.Streams() { // a snapshot stores no later result

@@ -69,13 +69,13 @@ func (s *session) moveState(ctx context.Context, last event.State, to rewind.Res
 	if ctx.Err() != nil || errors.Is(err, ledger.ErrExposed) {
 		return last, cmp.Or(ctx.Err(), err)
 	}
-	s.marks.Put(stored.describeReset(ResetPlan{State: next, lacksPosition: plan.lacksPosition}).Marks()...)
+	s.marks.Put(stored.describeReset(ResetPlan{State: next, loss: plan.loss}).Marks()...)
 	if plan.State.Schema == 0 {
 		s.log.Warn("cannot prove the table definitions at the signal's position; the connector uses the current ones", zap.String("summary", plan.Summary), zap.Error(err))
 		return next, nil
 	}
 	if plan.omitsBranches {
-		s.log.Warn("the connector will omit XA branches that were prepared before the position; run cdcd verify --repair after they commit", zap.Stringer("position", to.Position))
+		s.log.Warn("the connector will omit XA branches that were prepared before the position, and mark its topics if they commit", zap.Stringer("position", to.Position))
 	}
 	if plan.fingerprintErr != nil {
 		s.translator.warnUndetectedRestore(plan.fingerprintErr)

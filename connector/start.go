@@ -175,7 +175,7 @@ func (s *session) hasReached(ctx context.Context, p event.Position) (bool, error
 	if err != nil && isRetryable(err) {
 		return false, err
 	}
-	return len(valid) > 0, ctx.Err()
+	return !isUndone(probe.findLoss(p, valid)), ctx.Err()
 }
 
 // commit applies the configuration to a start point, and stores the result.
@@ -200,7 +200,8 @@ func (s *session) commit(ctx context.Context, b *startPoint) error {
 	if err := s.reconfigure(b).causes().Committed(ctx); err != nil {
 		return err
 	}
-	s.memory.start.Started, s.memory.start.PositionLost = true, false
+	s.memory.start.Started, s.memory.start.PositionLost, s.memory.marked = true, false, ""
+	s.memory.contradicted = nil
 	s.memory.instance, s.translator.instance = b.instance, b.instance
 	for _, t := range s.memory.recovered {
 		b.tracker.Give(t)
@@ -232,7 +233,8 @@ func (s *session) storeStartChanges(ctx context.Context, b *startPoint) error {
 	state, gainedFingerprint := b.state, false
 	if !moved && s.plan.Action == plan.Resume { // the archive may need the stored file and offset
 		state.Position = s.plan.State.Position
-		if gainedFingerprint = state.Position.Fingerprint == "" && b.state.Position.Fingerprint != ""; gainedFingerprint {
+		gainedFingerprint = s.gainsFingerprint(b.state.Position)
+		if gainedFingerprint {
 			state.Position.Fingerprint = b.state.Position.Fingerprint
 		}
 	}

@@ -161,3 +161,23 @@ func TestFacts_Reuses(t *testing.T) {
 		}
 	}
 }
+
+func TestContinue_Forked(t *testing.T) {
+	for _, c := range []struct {
+		name, read, logged string
+		want               bool
+	}{
+		{"written copy", "A:1-9", "A:1-7,B:1", true},
+		{"written MariaDB copy", "0-1-9", "0-1-6,0-2-7", true},
+		{"idle copy", "A:1-9", "A:1-7", false},
+		{"complete copy", "A:1-9", "A:1-9,B:1", false},
+		{"unrelated server", "A:1-9", "B:1-3", false},
+		{"source of a replica with errant transactions", "B:1-5,X:1", "B:1-7", false},
+	} {
+		p := newParser(t, c.read)
+		need := Need{From: p.point(c.read).Position, MayLag: true}
+		if v, err := Continue(need, p.server("", c.logged, ""), event.Position{}); err != nil || v.Forked != c.want {
+			t.Errorf("%s: got %+v, %v", c.name, v, err)
+		}
+	}
+}

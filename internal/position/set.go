@@ -98,3 +98,7 @@ func (s Set) hasDomain(g gtid.MariaDB) bool {
 }
 
 func omit[T any](all []T, match func(T) bool) []T { return slices.DeleteFunc(slices.Clone(all), match) }
+
+func (s Set) hasSource(source string) bool {
+	return !s.Select(func(other string) bool { return other == source }).Empty()
+}

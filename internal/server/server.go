@@ -11,6 +11,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/position"
+	"cdcd/internal/position/loss"
 	"cdcd/internal/server/monitor"
 	"cdcd/schema"
 	"cdcd/source"
@@ -125,6 +126,18 @@ func (s *Server) IsDetached() bool { return s.Replication.MemberFault() != "" }
 
 // IsReplica reports whether the server has a replication channel.
 func (s *Server) IsReplica() bool { return len(s.Replication.Channels) > 0 }
+
+// Role describes the server to [loss.Decide]. It needs s.Replication.
+func (s *Server) Role() loss.Role {
+	r := &s.Replication
+	return loss.Role{
+		Replica: s.IsReplica() || !r.ReplicationChecked, Replicating: slices.ContainsFunc(r.Channels, monitor.Channel.Running),
+		Member: s.Info.Galera || r.Member != nil, ReadOnly: r.ReadOnly,
+	}
+}
+
+// RestoreAdvice is the procedure for a restored database.
+const RestoreAdvice = "start over with cdcd offsets reset NAME --to now, then run cdcd verify NAME --repair"
 
 // KeepsUp reports whether the server receives changes, and applies them without a configured delay.
 func (s *Server) KeepsUp() bool {

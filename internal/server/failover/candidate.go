@@ -11,17 +11,25 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/position"
+	"cdcd/internal/position/loss"
 	"cdcd/internal/server"
 	"cdcd/internal/server/monitor"
 	"cdcd/schema"
 	"cdcd/source"
 )
 
-var (
-	errMissing = errors.New("missing GTIDs")
-	// errMissingOwn replaces errMissing for a primary that has lost its own transactions, and will reuse their GTIDs.
-	errMissingOwn = errors.New("missing GTIDs")
-)
+// missingError means that a server lacks published transactions.
+type missingError struct {
+	gtids    position.Set
+	decision loss.Decision // applies if no server is a candidate
+}
+
+func (e missingError) Error() string {
+	if e.decision.Action == loss.Stop {
+		return fmt.Sprintf("missing GTIDs %s (if this server is the new primary, %s)", e.gtids, server.RestoreAdvice)
+	}
+	return "missing GTIDs " + e.gtids.String()
+}
 
 // SettingsError is a problem with a server's settings or privileges, which only an operator can
 // resolve.
@@ -95,12 +103,17 @@ func (s *Selector) checkPosition(ctx context.Context, found *server.Server, publ
 	if found.IsReplica() {
 		found.Errant = found.Own(found.End.Before).Without(v.Start).Without(need.Harmless)
 	}
-	lacksOwn := !found.Lacks(found.Own(earlier.Missing.Select(need.Required))).Empty()
+	kind, role := loss.Behind, found.Role()
+	role.Listed, role.LastResort = true, true
+	// Galera nodes may share a server_id.
+	if own := found.Own(earlier.Missing.Select(need.Required)); !found.Lacks(own).Empty() && !found.Info.Galera {
+		kind = loss.Reset
+	} else if earlier.Forked {
+		kind = loss.Forked
+	}
 	switch missing := earlier.Unlogged.Select(need.Required); {
-	case lacksOwn && !found.IsReplica() && !found.Info.Galera: // Galera nodes may share a server_id
-		return fmt.Errorf("%w %s", errMissingOwn, missing)
 	case !missing.Empty():
-		return fmt.Errorf("%w %s", errMissing, missing)
+		return missingError{missing, loss.Decide(kind, role)}
 	case v.Lost.Empty():
 		return nil
 	case s.Archive != nil:

@@ -37,10 +37,11 @@ func (x *Examiner) Examine(ctx context.Context, e source.Endpoint) error {
 	deadline := time.Now().Add(x.Config.Servers.Timeout)
 	for {
 		found, err := newWatcher(&s, session).probe(ctx, e, x.state, x.state)
+		_, lags := errors.AsType[missingError](err)
 		switch {
 		case found != nil && found.Info.LocalGTIDs && !x.state.Position.IsZero():
 			return errors.New("GTIDs differ between Galera nodes; on every node, set wsrep_gtid_mode=ON, the same wsrep_gtid_domain_id, and a gtid_domain_id that differs from it")
-		case (errors.Is(err, errMissing) || errors.Is(err, errMissingOwn)) && time.Now().Before(deadline) && retry.Sleep(ctx, pollInterval) == nil:
+		case lags && time.Now().Before(deadline) && retry.Sleep(ctx, pollInterval) == nil:
 			continue
 		case err != nil:
 			return err

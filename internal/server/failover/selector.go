@@ -15,7 +15,9 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/internal/position/errant"
+	"cdcd/internal/position/loss"
 	"cdcd/internal/server"
 	"cdcd/schema"
 	"cdcd/source"
@@ -140,19 +142,22 @@ func (s *Selector) CheckTables(tables []schema.ID) error {
 	return nil
 }
 
-// AffectsAll reports whether an error of the current server rules out the others too. If a primary
-// reuses its GTIDs, its replicas receive the new transactions, and would appear to have the position.
-func (s *Selector) AffectsAll(err error) bool {
-	return errors.Is(err, binlog.ErrReplaced) && !s.current.IsReplica() && !s.current.Replication.ReadOnly
+// Role describes the current server. Without a list, it is the zero value.
+func (s *Selector) Role() (role loss.Role) {
+	if s.current != nil {
+		role = s.current.Role()
+		role.Listed = true
+	}
+	return role
 }
 
-// UsesReplica reports whether Choose has succeeded, and has returned a replica.
-func (s *Selector) UsesReplica() bool { return s.current != nil && s.current.IsReplica() }
-
-// FoundRestored reports whether the last call of Choose found a primary that lacks its own transactions.
-// That primary becomes a candidate once it has reused their GTIDs, and a purge can hide that reuse.
-func (s *Selector) FoundRestored() bool {
-	return slices.ContainsFunc(s.Problems, func(err error) bool { return errors.Is(err, errMissingOwn) })
+// FindMark returns the mark for the losses that the last call of Choose has found, or "". That call must have failed.
+func (s *Selector) FindMark() (reason mark.Reason) {
+	for _, err := range s.Problems {
+		missing, _ := errors.AsType[missingError](err)
+		reason = cmp.Or(reason, missing.decision.Mark)
+	}
+	return reason
 }
 
 // Reject records that the current server could not resume the stream although it appeared to be a

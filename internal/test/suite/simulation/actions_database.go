@@ -8,7 +8,7 @@ import (
 )
 
 func databaseFaults() []action {
-	const purges = endsSnapshots | strandsPosition | deletesBinlog
+	const purges = endsSnapshots | strandsPosition
 	anyServer := []argument{numberBelow(2)}
 	return []action{
 		{name: "rotate", weight: 2, args: anyServer, run: inApplication(rotateBinlog)},
@@ -48,6 +48,7 @@ func purgeBinlog(w *world, args arguments) {
 	catchUp(w)
 	virtual.Sleep(10 * time.Millisecond) // idle dumps move to the new file
 	w.app.execIn(s, "PURGE BINARY LOGS TO '"+file+"'")
+	w.ledger.obscureUndo()
 }
 
 // expireBinlogs purges all servers after a quiet period, in which a healthy reader catches up.
@@ -66,7 +67,7 @@ func backUpPrimary(w *world, args arguments) {
 }
 
 func restorePrimary(w *world, _ arguments) {
-	if w.damage.restore != nil && (!w.scenario.mentions("snapshot=initial_only") || !avoids(w, missingFingerprint)) {
+	if w.damage.restore != nil {
 		w.app.commitAll(true)
 		w.damage.restore()
 		declareReusedGTIDs(w)
@@ -90,6 +91,7 @@ func undoOperations(w *world, kept stamp, undo func()) {
 			w.db.replica().follow(nil)
 		}
 		virtual.Sleep(time.Second) // cdcd cannot tell apart transactions of the same second
+		w.ledger.obscureUndo()     // an earlier one
 		// The connector's own watermarks and a rotation can be undone too.
 		if now > kept+1 || !w.db.gtids || w.trace.occurred("option", "watermarks=on") {
 			w.trace.count("effect", "undo")
@@ -98,6 +100,9 @@ func undoOperations(w *world, kept stamp, undo func()) {
 		}
 		if mayForgetPublished(w, kept) {
 			w.ledger.hideUndo()
+		}
+		if w.trace.occurred("option", "snapshot=initial_only") { // it stores no fingerprint
+			w.ledger.obscureUndo()
 		}
 		w.ledger.declare(damage{source: "undo", defects: anyDefect, from: kept + 1, through: untilCaughtUp})
 		declareUndoneHidden(w, kept, now)
@@ -165,6 +170,7 @@ func failOver(w *world, _ arguments) {
 func reloadReplica(w *world, _ arguments) {
 	w.app.commitAll(true)
 	w.db.reloadReplica()
+	w.ledger.obscureUndo()
 	w.damage.replicaStop = 0
 	w.ledger.endLag()
 }

@@ -72,7 +72,7 @@ func declareLostRecords(w *world, d damage) {
 
 func loseStateTopic(w *world, _ arguments) {
 	if w.broker.cluster.DeleteTopic(target.StateTopic(connectorName)) == nil && w.cluster.raft.stored().State.Position.IsZero() {
-		losePosition(w)
+		losePosition(w, w.cluster.raft)
 	}
 }
 
@@ -94,7 +94,7 @@ func switchKafka(w *world, args arguments) {
 	}
 	w.ledger.declare(damage{source: "switch-kafka", evidence: byMark, defects: unfinished}) // the copy may lack the state with a signal
 	if w.cluster.raft.stored().State.N == 0 {                                               // raft was lost too
-		losePosition(w)
+		losePosition(w, w.cluster.raft)
 	}
 	declareLostRecords(w, damage{source: "switch-kafka", defects: anyDefect})
 	w.broker.close()

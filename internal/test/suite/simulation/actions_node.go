@@ -83,29 +83,37 @@ func restoreDataDir(w *world, _ arguments) {
 func replaceRaft(w *world, r *raft) {
 	stored := w.cluster.raft.stored()
 	if !stored.Fenced || w.cluster.settings["delivery"] == "at-least-once" || w.broker.read(w.ctx, target.StateTopic(connectorName)) == nil {
-		losePosition(w)
+		losePosition(w, r)
 	}
 	hasLists := func(t *schema.Table) bool {
 		return t.Lists != "" && t.Lists != "unknown" && t.Version <= stored.State.Schema
 	}
 	keepsNote := read(r, func(s *offsets.State) bool { return note.PreviousConfig.Get(s.Marks(connectorName)) != "" })
 	if w.trace.occurred("effect", notedEdit) && !keepsNote && !slices.ContainsFunc(w.cluster.raft.history(), hasLists) {
-		w.ledger.declare(damage{source: "lost-previous-lists", evidence: byNothing, defects: lacksChanges | unfinished, through: untilNextStart})
+		w.ledger.declare(damage{source: "lost-previous-lists", evidence: chooseLossEvidence(r), defects: lacksChanges | unfinished, through: untilNextStart})
 	}
 	restartOn(w, r)
+}
+
+// chooseLossEvidence requires none if raft is restored, because an earlier state looks like the last one.
+func chooseLossEvidence(next *raft) evidence {
+	if len(next.history()) > 0 {
+		return byNothing
+	}
+	return byDoubt
 }
 
 const lostPosition = "lost-position"
 
 // losePosition is called if the only copy of the connector's state is lost or replaced. The connector
 // then starts over or rewinds, and forgets its signals.
-func losePosition(w *world) {
+func losePosition(w *world, next *raft) {
 	w.trace.count("effect", lostPosition)
 	w.ledger.touch(lostPosition, "")
 	w.ledger.declareNewSnapshot(lostPosition, untilNextStart)
 	w.ledger.declare(damage{source: lostPosition, evidence: byMark, defects: repeat | unfinished, through: untilNextStart})
 	w.ledger.declare(damage{source: lostPosition, evidence: byMark, defects: lacksDeletes, removed: true, through: untilNextStart})
-	w.ledger.hideUndo()
+	w.ledger.declareSkippedUndo(chooseLossEvidence(next))
 	if w.trace.occurred("effect", secretRenamed) { // the lineage is lost too
 		w.operator.coverNames()
 	}

@@ -23,6 +23,7 @@ func audit(w *world) {
 	if w.trace.occurred("action", markRules()[mark.Target].causes...) {
 		virtual.Sleep(time.Minute) // the sink checks its topics periodically
 	}
+	awaitLateWrites(w)
 	admitLetters(w)
 	if w.trace.occurred("option", "drops=updates") { // the stream does not publish them either
 		w.ledger.declareLags("drops=updates", setupStamp, w.journal.stamp())

@@ -15,8 +15,6 @@ const (
 	outdatesRecords
 	// strandsPosition may leave the connector at a position that the server does not have.
 	strandsPosition
-	// deletesBinlog removes files of a server.
-	deletesBinlog
 )
 
 // declareRisks declares the shared consequences of a fault. table is "" if it concerns all tables.
@@ -119,6 +117,9 @@ func (l *ledger) declareLags(source string, from, through stamp) {
 
 // hideUndo is called if a fault leaves cdcd no evidence of an earlier restore or lossy failover.
 func (l *ledger) hideUndo() { l.declareSkippedUndo(byNothing) }
+
+// obscureUndo is called if a fault may leave cdcd only the evidence that it cannot exclude an earlier undo.
+func (l *ledger) obscureUndo() { l.declareSkippedUndo(byDoubt) }
 
 // declareSkippedUndo declares that the connector may continue although its topics have undone operations.
 func (l *ledger) declareSkippedUndo(owed evidence) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/offsets"
 )
 
 // observer records cdcd's starts, and the admissions and promises in its log and stored states.
@@ -115,6 +116,9 @@ func (o *observer) admitReport(r report, e entry) {
 	}
 }
 
+// unfingerprinted is the effect of a start whose position may be stored without a fingerprint.
+const unfingerprinted = "unfingerprinted"
+
 // onStart declares the damage that a starting connector's configuration asks for.
 func (o *observer) onStart(s settings) {
 	o.mu.Lock()
@@ -125,6 +129,9 @@ func (o *observer) onStart(s settings) {
 		o.trace.count("option", name+"="+chosen)
 	}
 	o.ledger.declareDelivery(previous.settings)
+	if s.level() < offsets.Level4 {
+		o.ledger.touch(unfingerprinted, "")
+	}
 	if previous.settings.isOn("captured-ddl") && !maps.Equal(s, previous.settings) {
 		o.trace.count("effect", "tracking-edited") // the schema history may lack a captured database
 		o.ledger.touch("reloaded", "")
@@ -143,6 +150,7 @@ func (o *observer) onStart(s settings) {
 		o.ledger.declareNewSnapshot("snapshot=always", untilNextStart)
 	}
 	if s["snapshot"] == "initial_only" { // it publishes the rows that changed while its view opened
+		o.ledger.touch(unfingerprinted, "")
 		o.ledger.declare(damage{source: "snapshot=initial_only", defects: repeats, evidence: byNothing, through: untilNextStart})
 	}
 	for topic := range outputs {

@@ -282,7 +282,7 @@ func (o *operator) declareMove(from event.Position, skipped stamp) {
 	default:
 		unread := o.ledger.journal.find(func(op operation) bool { return !o.db.hasPassed(from, op.position) })
 		o.ledger.declareSkip(max(unread.stamp, setupStamp+1), skipped)
-		evidence := byNothing
+		evidence := byDoubt
 		if slices.ContainsFunc(o.cluster.raft.marks(), func(m mark.Mark) bool { return m.Reason == mark.Source }) {
 			evidence = byMark // cdcd has detected the undo, and the new position must not erase that
 		}

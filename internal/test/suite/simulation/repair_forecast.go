@@ -46,6 +46,8 @@ func forecastRepair(w *world, topic, table string) forecast {
 		f.refusal = "rebuild"
 	case s.isOn("override") && table == "shop.items":
 		f.refusal = "select override"
+	case !w.repairs.manual.Load() && w.ledger.wasTouched(table, []string{lateWrite}): // the topic looks shared
+		f.refusal = "alternating producers"
 	}
 	return f
 }

@@ -34,7 +34,6 @@ func settle(w *world) bool {
 		w.cluster.setTarget(w.ctx, offsets.Running)
 	}
 	for range maxRemedies {
-		avoidUndoneDefinition(w)
 		if awaitCatchUp(w) {
 			w.ledger.forgetUndo()
 			return true

@@ -108,7 +108,6 @@ func (w *world) play(steps []step) {
 		virtual.Sleep(s.wait)
 		synctest.Wait()
 		if a, _ := findAction(s.action); a.appliesTo(w.cluster.settings) {
-			avoidPurgedRestore(w, a)
 			w.trace.printf("STEP %s", s)
 			w.trace.count("action", a.name)
 			w.ledger.touch(a.name, subjectOf(s))

@@ -1,0 +1,153 @@
+package connector
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"cdcd/binlog"
+	"cdcd/connector/internal/detect"
+	"cdcd/event"
+	"cdcd/internal/mark"
+	"cdcd/internal/position"
+	"cdcd/internal/position/loss"
+	"cdcd/internal/server"
+	"cdcd/internal/server/monitor"
+	"cdcd/offsets"
+	"cdcd/schema"
+	"cdcd/source"
+)
+
+// The checks of a position report a [loss.Kind], and [loss.Decide] chooses the consequences.
+
+// errDiverged accompanies the [binlog.ErrPurged] of a failover or a restored copy that has lost transactions.
+var errDiverged = errors.New("it has continued without")
+
+// classifyLoss returns the loss that the error of a session proves.
+func classifyLoss(err error) loss.Kind {
+	switch {
+	case errors.Is(err, binlog.ErrReplaced):
+		return loss.Replaced
+	case errors.Is(err, source.ErrReset):
+		return loss.Reset
+	case errors.Is(err, errDiverged): // rejectDiverged has excluded the roles that wait
+		return loss.Renumbered
+	}
+	return loss.None
+}
+
+// decideLoss applies [loss.Decide] to the error of a session.
+func (r *runner) decideLoss(err error) loss.Decision {
+	return loss.Decide(classifyLoss(err), r.selector.Role())
+}
+
+// rejectDiverged replaces an ErrLagging if the server will never receive the missing transactions.
+func (t *translator) rejectDiverged(ctx context.Context, srv *source.Server, info source.ServerInfo, v position.Verdict, err error) error {
+	if !errors.Is(err, source.ErrLagging) || (!v.Diverged && !v.Forked) {
+		return err
+	}
+	found := server.Server{Info: info, Replication: *monitor.CheckReplication(ctx, srv, info, &monitor.Config{Source: t.cfg.Source(), Filter: t.cfg.Filter})}
+	kind, role := loss.Forked, found.Role()
+	if v.Diverged { // a dump would also fail with an ErrPurged
+		replicates, queryErr := server.IsReplicating(ctx, srv, info) // it needs no privilege
+		if queryErr != nil {
+			return errors.Join(err, queryErr)
+		}
+		kind, role.Replicating = loss.Renumbered, replicates
+	}
+	switch {
+	case loss.Decide(kind, role).Action != loss.Wait:
+		return fmt.Errorf("%w: %w %s, which was read from the previous server; %s", binlog.ErrPurged, errDiverged, v.Missing, server.RestoreAdvice)
+	case v.Diverged && !role.Member:
+		return fmt.Errorf("%w. If this server was promoted, run STOP ALL SLAVES on it, because it has reused the sequence numbers of the missing transactions", err)
+	}
+	return err
+}
+
+// markFailure marks all outputs if the error of a session shows that published changes were undone. The
+// next session may find no evidence of that.
+func (r *runner) markFailure(ctx context.Context, err error) {
+	switch reason := r.decideLoss(err).Mark; {
+	case err == nil, isRetryable(err):
+	case reason != "":
+		r.markAll(ctx, reason, detect.LostTransactions, r.status.lastState())
+	case errors.Is(err, ErrUndecided), errors.Is(err, ErrUndoneSplit):
+		r.markAll(ctx, mark.Source, "the server rolled back a transaction whose rows were published", r.status.lastState())
+	}
+}
+
+// markAll stores a mark of all outputs, even if the connector is stopping. It ignores the repetitions
+// of a cause until a session has started.
+func (r *runner) markAll(ctx context.Context, reason mark.Reason, cause string, after event.State) {
+	if r.memory.marked == cause {
+		return
+	}
+	r.memory.marked = cause
+	r.connector.marks.Put(mark.After(after, mark.Output{}, reason, cause))
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
+	defer cancel()
+	_ = r.connector.marks.Flush(ctx) // Put has logged the mark, and a running recorder retries
+}
+
+const uncomparedCause = "cdcd cannot compare its position with the server's history, so a restore would go unnoticed"
+
+// CheckUncompared is called before the stream follows a server whose history cannot be compared with a position.
+// An error restarts the session.
+func (t *checkedTracker) CheckUncompared(at event.Position) error {
+	s := t.s
+	if err := s.checkDefinitions(t.ctx, s.at, at); err != nil {
+		return err
+	}
+	if len(s.memory.contradicted) > 0 { // only a start can discard them
+		return temporaryError{fmt.Errorf("%w: %s", errDefinitionRead, s.memory.contradicted[0]), "schema"}
+	}
+	s.marks.Add(mark.OfAll(loss.Uncompared.Mark()).At(at.String()), uncomparedCause)
+	return nil
+}
+
+const contradictedCause = "the server has another definition of the table, as after a restore or DDL that the binlog lacks"
+
+// checkDefinitions marks the tables whose definitions at a position the server contradicts. Nothing else can
+// reveal a restore if the position has nothing to compare.
+func (s *session) checkDefinitions(ctx context.Context, b *startPoint, at event.Position) error {
+	ids, err := s.newChecker(b).FindContradicted(ctx, at)
+	if err != nil {
+		return fmt.Errorf("%w: %s", errTableQuery, err.Error()) // the tailer must not reconnect for its cause
+	}
+	s.marks.Add(mark.Of(loss.Contradicted.Mark(), ids...).At(at.String()), contradictedCause)
+	s.memory.contradicted = append(s.memory.contradicted, ids...)
+	return nil
+}
+
+// forgetContradicted makes the tables that checkDefinitions has found unknown, so that their definitions are read
+// from the server. It returns the entries for the schema history.
+func (s *session) forgetContradicted(tracker *schema.Tracker) (entries []*schema.Table) {
+	for _, id := range s.memory.contradicted {
+		entry := &schema.Table{ID: id, Dropped: true, Unread: contradictedCause}
+		tracker.Put(entry)
+		entries = append(entries, entry)
+	}
+	return entries
+}
+
+// gainsFingerprint reports whether the stored position had no fingerprint before it was translated. The
+// stream cannot notice that, and compares the server with itself.
+func (s *session) gainsFingerprint(translated event.Position) bool {
+	return s.plan.State.Position.Fingerprint == "" && translated.Fingerprint != ""
+}
+
+// markFirstFingerprint ignores the levels at which raft drops every fingerprint.
+func (s *session) markFirstFingerprint(state event.State) {
+	if s.out.hasLevel(offsets.Level4) {
+		s.marks.Put(mark.After(state, mark.Output{}, loss.Uncompared.Mark(), uncomparedCause))
+	}
+}
+
+// keepWitnesses returns a fingerprint without its first line, which identifies a binlog file.
+func keepWitnesses(fingerprint string) string {
+	if i := strings.IndexByte(fingerprint, '\n'); i >= 0 {
+		return fingerprint[i:]
+	}
+	return ""
+}
