@@ -129,7 +129,7 @@ const newKeys = "the record keys have changed, and no repair can replace the rec
 func refuseNewKeys(s *Situation, d *Decision) (string, Remedy) {
 	old := s.Found.Sum(SetOf(FormerKey, Keyless, Stranded, Duplicate)) + s.Unaddressable.Sum(Deletes)
 	changed := old > 0 && d.Selected != Deletes && s.hasMark(func(m mark.Mark) bool { return m.KeyChanged })
-	moved := s.Unaddressable.Sum(Deletes) > 0 && s.mayHaveMoved()
+	moved := s.Unaddressable.Sum(Deletes) > 0 && (s.mayHaveMoved() || s.hasMark(isAltered))
 	if changed || d.Plan.Adds > 0 && (s.Found[FormerKey] > 0 || moved || s.keepsFormerName()) {
 		return newKeys, Rebuild
 	}

@@ -133,6 +133,7 @@ func TestDecide(t *testing.T) {
 		f(string(reason)+" adds", want[1]+" 0 101 0", "", Counts{Missing: 101}, marked(reason))
 		f(string(reason)+" foreign keys", want[2]+" 0 0 101", "", Counts{Cascaded: 101}, marked(reason))
 	}
+	f("unmappable keys after DDL", "refuse 0 0 0", newKeys, Counts{Extra: 5, Missing: 5}, unaddressable(Counts{Extra: 5}), altered())
 	f("unverified after DDL", "run 0 0 900", "", Counts{Different: 450, Outdated: 450}, altered(), marked(mark.Verify))
 	f("adds after DDL", "wait 0 101 0", "max.writes", Counts{Missing: 101}, altered())
 	f("cascaded keys", "run 50 500 0", "", Counts{Extra: 50, Missing: 500}, marked(mark.Cascade), inKey)
@@ -232,6 +233,7 @@ func TestKeeps_NamesRemedyThatWorks(t *testing.T) {
 		}
 	}
 	hiding := with(mark.Mark{Key: mark.Key{Reason: mark.Values}, Cause: mark.HidingEdit})
+	f("other key bytes after DDL", mark.ByRebuild, Counts{Stranded: 1}, marked(mark.Verify), altered())
 	f("difference", mark.ByRepair, Counts{Extra: 1}, marked(mark.Removed))
 	f("omitted rows", mark.ByRepair, Counts{Omitted: 1}, marked(mark.Target))
 	f("other writer", mark.ByRepair, Counts{Extra: 1}, marked(mark.Removed), otherWriter)
@@ -266,5 +268,7 @@ func TestCountUnreported_OneCauseHasOneMark(t *testing.T) {
 	f("a snapshot would hide the keys", 1, Counts{Extra: 1, Different: 2}, marked(mark.Values))
 	f("new keys", 0, Counts{FormerKey: 1, Missing: 1}, rekeyed(mark.Values))
 	f("unverified", 6, Counts{Different: 2, Outdated: 4, Incomparable: 8}, altered())
+	f("other key bytes after DDL", 3, Counts{Stranded: 3}, altered())
+	f("other key bytes beside a mark", 0, Counts{Stranded: 3}, altered(), marked(mark.Target))
 	f("unverified beside a mark", 0, Counts{Different: 2, Outdated: 4}, altered(), marked(mark.Values))
 }

@@ -121,8 +121,8 @@ func (s *Situation) keepsFormerName() bool {
 }
 
 // MayStrandKeys reports whether [Stranded] rows must be counted for m. Each cause that can lose rows can
-// also hide a change of the keys.
-func MayStrandKeys(m mark.Mark) bool { return m.MayLackRows() }
+// also hide a change of the keys, and so can unlisted DDL.
+func MayStrandKeys(m mark.Mark) bool { return m.MayLackRows() || isAltered(m) }
 
 func (s *Situation) mayLackRows(m mark.Mark) bool { return m.MayLackRows() || s.movesKeys(m) }
 
@@ -132,6 +132,9 @@ func mayKeepKeys(m mark.Mark) bool {
 }
 
 func isUnverified(m mark.Mark) bool { return m.Reason == mark.Unverified }
+
+// isAltered reports whether m stands for DDL with unknown effects.
+func isAltered(m mark.Mark) bool { return isUnverified(m) && m.Altered }
 
 // explains returns the writes of which the cause of m explains any number.
 func (s *Situation) explains(m mark.Mark) Set {
@@ -168,6 +171,9 @@ func (s *Situation) reports(m mark.Mark) Set {
 	if mayKeepKeys(m) {
 		set |= Deletes
 	}
+	if MayStrandKeys(m) {
+		set |= SetOf(Stranded)
+	}
 	if m.Cause == mark.HidingEdit && !m.SnapshotRepairs() {
 		set |= SetOf(Revealing)
 	}
@@ -175,11 +181,15 @@ func (s *Situation) reports(m mark.Mark) Set {
 }
 
 // CountUnreported returns the number of differing keys that need the mark [mark.Verify], because no
-// other mark can have caused them. Outdated records count if the output is unverified.
+// other mark can have caused them. Outdated records count if the output is unverified, and
+// stranded rows if DDL is the reason.
 func (s *Situation) CountUnreported() int64 {
 	set := Differences
 	if s.hasMark(isUnverified) {
 		set |= SetOf(Outdated)
+	}
+	if s.hasMark(isAltered) {
+		set |= SetOf(Stranded)
 	}
 	for _, m := range s.Marks {
 		set &^= s.reports(m)
@@ -200,7 +210,7 @@ func (s *Situation) concerns(m mark.Mark) Set {
 	if s.mayLackRows(m) {
 		set |= Absent
 	}
-	if MayStrandKeys(m) {
+	if MayStrandKeys(m) || m.Reason == mark.Verify && s.hasMark(isAltered) {
 		set |= SetOf(Stranded)
 	}
 	if mayKeepKeys(m) {
