@@ -88,9 +88,6 @@ func (o observation) listFindings() (all []finding) {
 	if o.Marks != nil { // last, because a mark can stay for days and must not hide a new warning
 		all = append(all, finding{link: status.TargetLink, health: status.Warning, text: o.describeMarks()})
 	}
-	if o.run.Placeholders != "" { // it lasts even longer
-		all = append(all, finding{link: status.BinlogLink, health: status.Warning, text: o.run.Placeholders})
-	}
 	return all
 }
 
