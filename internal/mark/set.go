@@ -160,7 +160,7 @@ func (s *Set) Remove(selected Selector, by string) Update {
 	if by != Dismissal {
 		return u
 	}
-	if selected.Reason.IsDamage() {
+	if selected.Reason == "" || selected.Reason == Verify { // another reason may have a cause of its own
 		u.Delete = s.matchUnverified(u.Delete, selected.Through)
 	}
 	for _, d := range u.Delete {

@@ -8,15 +8,16 @@ import (
 
 func TestRemove_DismissesUnverifiedWithTheLastMark(t *testing.T) {
 	var set Set
-	for table, reasons := range map[string][]Reason{"a": {Unverified}, "b": {Unverified, Verify}, "c": {Unverified, Verify, Removed}} {
+	for table, reasons := range map[string][]Reason{"a": {Unverified}, "b": {Unverified, Verify}, "c": {Unverified, Verify, Removed}, "d": {Unverified, Removed}} {
 		for _, reason := range reasons {
 			set.Apply(Update{Put: []Mark{{Key: Key{Output{Table: tableID(table)}, reason}}}})
 		}
 	}
 	for reason, want := range map[Reason]string{
-		"":         "b verify, b unverified, c removed, c verify, c unverified",
+		"":         "b verify, b unverified, c removed, c verify, c unverified, d removed, d unverified",
 		Verify:     "b verify, b unverified, c verify",
-		Unverified: "a unverified, b unverified, c unverified",
+		Removed:    "c removed, d removed",
+		Unverified: "a unverified, b unverified, c unverified, d unverified",
 	} {
 		var got []string
 		for _, d := range set.Remove(Selector{Reason: reason, Through: math.MaxUint64}, Dismissal).Delete {
