@@ -60,6 +60,12 @@ func (db *DB) Table(def *schema.Table, wholeFloats bool) (*Table, error) {
 // Estimate returns the server's estimate of the number of rows, or 0 if it has none.
 func (t *Table) Estimate(ctx context.Context) (n int64, err error) {
 	err = t.db.retryQuery(ctx, func(conn *source.Server) (err error) {
+		if info := &t.db.info; info.Flavor == event.MySQL && info.Release.AtLeast(8, 0, 3) {
+			// The cached estimate ignores TRUNCATE and DROP PARTITION for a day.
+			if _, err := conn.Query(ctx, "SET SESSION information_schema_stats_expiry = 0"); err != nil {
+				return err
+			}
+		}
 		n, err = source.EstimateRows(ctx, conn, t.def.ID)
 		return err
 	})

@@ -83,6 +83,7 @@ func (s *Server) defineMySQLVariables() {
 		"log_replica_updates": true, "binlog_rows_query_log_events": true, "binlog_expire_logs_auto_purge": true, "partial_revokes": false,
 		"super_read_only": false, "innodb_native_foreign_keys": false, "max_execution_time": 0,
 		"show_gipk_in_create_table_and_information_schema": true, "show_create_table_verbosity": false,
+		"information_schema_stats_expiry": 0, // the statistics are never cached
 
 		"gtid_executed": func() string { return s.executedGTIDs().String() },
 		"gtid_purged":   func() string { return s.log.Purged().String() },
