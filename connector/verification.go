@@ -121,7 +121,7 @@ func (c *Connector) recordResults(ctx context.Context, r repair.BarrierRequest) 
 		return nil
 	}
 	for _, d := range r.Differences {
-		if d.Keys > 0 && !d.Output.IsAll() && !c.marks.IsUnknown(d.Output.Table) {
+		if d.Keys > 0 && !d.Output.IsAll() && !c.marks.IsUnknown(d.Output.Table) && !c.marks.Renew(d.Output, d.ReportedBy) {
 			c.marks.Add(mark.Cause{Reason: mark.Verify, Outputs: []mark.Output{d.Output}}, "a verification found a difference in "+humanize.Plural(int(d.Keys), "key"))
 		}
 	}

@@ -176,7 +176,7 @@ paths:
         snapshot, responds immediately. checkpoint returns the value of through for clearing marks,
         differences sets the mark verify, and verified updates the status. An equal result replaces the
         approval of a repair only with the administer role.
-      requestBody: {content: {application/json: {schema: {type: object, properties: {wait: {type: boolean}, position: {type: object, description: The position of an earlier response}, checkpoint: {type: boolean}, rows: {$ref: "#/components/schemas/Output"}, receipt: {type: string, description: A signal id of cdcd snapshot}, release: {type: string, description: A signal id whose receipt is no longer needed}, verified: {type: array, items: {type: object}}, differences: {type: array, items: {type: object, properties: {output: {type: object}, keys: {type: integer}}}}}}}}}
+      requestBody: {content: {application/json: {schema: {type: object, properties: {wait: {type: boolean}, position: {type: object, description: The position of an earlier response}, checkpoint: {type: boolean}, rows: {$ref: "#/components/schemas/Output"}, receipt: {type: string, description: A signal id of cdcd snapshot}, release: {type: string, description: A signal id whose receipt is no longer needed}, verified: {type: array, items: {type: object}}, differences: {type: array, items: {type: object, properties: {output: {type: object}, keys: {type: integer}, reported_by: {type: array, items: {$ref: "#/components/schemas/Reason"}}}}}}}}}}
       responses:
         "200": {description: The state after the wait, content: {application/json: {schema: {$ref: "#/components/schemas/Barrier"}}}}
         "400": {$ref: "#/components/responses/Error"}

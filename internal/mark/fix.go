@@ -53,8 +53,10 @@ func (m Mark) Remedy() Remedy {
 	switch {
 	case m.Unverifiable == UnknownDefinition:
 		return ByRestart
-	case m.Unverifiable == "" && m.Reason == Unverified:
+	case m.Reason == Unverified && m.Refusal() == "":
 		return ByVerification
+	case m.Reason == Unverified:
+		return ByDismissal
 	case m.Unverifiable == "" && m.Obstacle == Obstacle{}:
 		return ByRepair
 	case m.Obstacle.Remedy == ByDismissal, m.Obstacle.Remedy != "" && (m.Unverifiable == "" || m.Unverifiable == m.Obstacle.Reason):

@@ -109,6 +109,22 @@ func (r *Recorder) Put(marks ...Mark) {
 	}
 }
 
+// Renew gives some marks of an output a new serial, so that no snapshot or verification that has already begun
+// clears them. It returns false, and changes nothing, if there are no reasons or a mark does not exist.
+func (r *Recorder) Renew(o Output, reasons []Reason) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(reasons) == 0 || slices.ContainsFunc(reasons, func(reason Reason) bool { return r.set.marks[Key{o, reason}].Serial == 0 }) {
+		return false
+	}
+	for _, reason := range reasons {
+		m := r.set.marks[Key{o, reason}]
+		m.Serial, m.Snapshot = 0, ""
+		r.put(m, true)
+	}
+	return true
+}
+
 // Move transfers the marks of a contract whose table has been renamed.
 func (r *Recorder) Move(from, to Output) {
 	if r == nil {

@@ -364,3 +364,16 @@ func TestRecorder_Unverified(t *testing.T) {
 		t.Error("the dismissal has accepted missing rows")
 	}
 }
+
+func TestRecorder_RenewOutlastsEarlierVerification(t *testing.T) {
+	g, a := newRig(t), Output{Table: tableID("a")}
+	g.commit(Of(Values, a.Table))
+	through, err := g.Checkpoint(t.Context())
+	g.check(err)
+	if g.Renew(a, nil) || g.Renew(a, []Reason{Values, Removed}) || !g.Renew(a, []Reason{Values}) {
+		t.Error("only existing marks can be renewed")
+	}
+	_, err = g.Clear(t.Context(), Selector{Through: through}, "verification")
+	g.check(err)
+	g.expect("a values")
+}

@@ -42,9 +42,11 @@ func (r *Recorder) describe(m Mark) Mark {
 		if m.Obstacle.Reason == former && m.Unverifiable != former {
 			m.Obstacle = Obstacle{}
 		}
-		m.Obstacle = r.findObstacle(m, t, traits)
+		if m.Reason.IsDamage() { // only a verification knows the obstacles of the others
+			m.Obstacle = r.findObstacle(m, t, traits)
+		}
 	}
-	if m.Output.IsAll() || m.Reason == Unverified || !r.HasLevel5() {
+	if m.Output.IsAll() || !r.HasLevel5() {
 		m.Obstacle, m.OnlyRemoves = Obstacle{}, false
 	}
 	return m

@@ -95,9 +95,17 @@ func (r *Result) explainKept(m mark.Mark) string {
 func (r *Result) findObstacles(marks []mark.Mark) map[mark.Reason]mark.Obstacle {
 	found := map[mark.Reason]mark.Obstacle{}
 	for _, m := range append(slices.Clip(marks), mark.Mark{Key: mark.Key{Reason: mark.Verify}}) {
-		o := r.situation.Obstacle(r.situation.Keeps(m, r.Decision))
+		kept, remedy := r.situation.Keeps(m, r.Decision)
+		o := r.situation.Obstacle(kept, remedy)
 		t, listed := &r.situation.Topic, o.Reason == r.listedRefusal
 		switch {
+		case r.mismatch != "":
+			o = r.mismatchObstacle()
+		case !m.Reason.IsDamage():
+			if len(marks) > 1 || kept == "" || r.SetsMark() || r.IsTransient() {
+				continue
+			}
+			o = mark.Obstacle{Reason: kept, Remedy: mark.ByDismissal} // another verification would have the same result
 		case o.Reason == "":
 			continue
 		case o.Remedy == "" && m.Reason == mark.Removed && t.CanDelete && t.Refusal != "" && (t.KeysOnly || !listed):
@@ -110,4 +118,8 @@ func (r *Result) findObstacles(marks []mark.Mark) map[mark.Reason]mark.Obstacle 
 		found[m.Reason] = o
 	}
 	return found
+}
+
+func (r *Result) mismatchObstacle() mark.Obstacle {
+	return mark.Obstacle{Reason: r.mismatch, Remedy: mark.ByDismissal}
 }

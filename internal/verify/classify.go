@@ -115,6 +115,8 @@ func (c *circumstances) classifyValues(o *observation) verdict {
 	switch isOther := func(d compare.Difference) bool { return !slices.Contains(c.cascaded, d.Column) }; {
 	case r.Outcome == compare.Outdated:
 		return verdict{Outdated, r.Reason, decide.Outdated}
+	case r.Outcome == compare.Unknown && r.Reason == compare.ReasonPlaceholder:
+		return verdict{Unknown, r.Reason, decide.Partial}
 	case r.Outcome == compare.Unknown:
 		return verdict{Unknown, r.Reason, decide.Incomparable}
 	case r.Outcome == compare.Equal && len(o.live) > 1:

@@ -81,6 +81,8 @@ func (c checkpoint) conclude(finished []task) (differences []repair.Difference, 
 	for _, t := range finished {
 		if n := t.result.countUnreported(); n > 0 {
 			differences = append(differences, repair.Difference{Output: t.markOutput(), Keys: n})
+		} else if reasons, n := t.result.situation.ListReporting(); n > 0 && !t.result.intended {
+			differences = append(differences, repair.Difference{Output: t.markOutput(), Keys: n, ReportedBy: reasons})
 		}
 		for _, m := range c.marks[t.outputID] {
 			if t.result.explainKept(m) != "" {
@@ -118,6 +120,12 @@ func (v *verifier) updateMarks(ctx context.Context) {
 }
 
 func (v *verifier) sendMarks(ctx context.Context, differences []repair.Difference, clean []mark.Selector) error {
+	if v.Unattended != nil { // it has read the current marks, and a new serial would start another run
+		differences = slices.DeleteFunc(differences, func(d repair.Difference) bool { return d.ReportedBy != nil })
+	}
+	for i := 0; v.status.Protocol == 0 && i < len(differences); i++ {
+		differences[i].ReportedBy = nil
+	}
 	for batch := range slices.Chunk(differences, maxDifferences) {
 		err := v.retryRequest(ctx, func(ctx context.Context) error {
 			_, err := v.Daemon.Barrier(ctx, repair.BarrierRequest{Differences: batch})

@@ -108,6 +108,7 @@ type Result struct {
 	unlocated error       // the reason why the stranded rows could not be counted
 	intended  bool        // the configuration may explain any difference
 	// listedRefusal is the refusal that the list of marks shows for as long as it applies, or "".
+	mismatch      string // a lasting difference between the definitions of the server and the connector
 	listedRefusal string
 	flags         runFlags
 	transient     bool // a finding depends on the timing of this run
@@ -154,7 +155,7 @@ func (r *Result) summarize(marks []mark.Mark) repair.Summary {
 		s.Verdict = repair.Skipped
 	case r.countDifferences() > 0:
 		s.Verdict = repair.Different
-	case found.Sum(decide.SetOf(decide.Unsettled, decide.Incomparable)) > 0, r.intended && found.Sum(decide.Differences) > 0:
+	case found.Sum(decide.SetOf(decide.Unsettled, decide.Incomparable, decide.Partial)) > 0, r.intended && found.Sum(decide.Differences) > 0:
 		s.Verdict = repair.Unknown
 	case r.Counts.Outdated > 0:
 		s.Verdict = repair.Outdated

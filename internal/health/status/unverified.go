@@ -43,7 +43,7 @@ func SummarizeUnverified(connector string, set *mark.Set) *UnverifiedSummary {
 		group.Newest[i] = addFix(connector, m.Mark, nil)
 	}
 	name := message.ShellWord(connector)
-	s := &UnverifiedSummary{group, "cdcd marks dismiss " + name + " --reason unverified", next.Unverifiable}
+	s := &UnverifiedSummary{group, "cdcd marks dismiss " + name + " --reason unverified", next.Refusal()}
 	if steps := next.Steps(connector); len(steps) > 0 {
 		s.Fix = steps[0].Command
 	} else if next.Remedy() == mark.ByVerification {

@@ -179,7 +179,7 @@ func (c *Comparer) explain(ctx context.Context, want, got *cell, r *topic.Record
 	case f == nil:
 		return verdict{outcome: Different}
 	case c.isUnavailable(c.output.Table, got):
-		return verdict{c.placeholders, "the row image lacked a column, so the record has a placeholder"}
+		return verdict{c.placeholders, ReasonPlaceholder}
 	case c.output.current.shortens && (isPrefix(got.value, want.value) || isPrefix(want.value, got.value)):
 		return verdict{Unknown, "EnforceRecordSize may have shortened a value"}
 	case c.mayBeOverridden():

@@ -14,6 +14,9 @@ func (c *Comparer) IgnoreColumns(columns []int) {
 	c.rowValue.ignored, c.topicValue.ignored = fields, fields
 }
 
+// ReasonPlaceholder is the reason of a record with a placeholder.
+const ReasonPlaceholder = "the row image lacked a column, so the record has a placeholder"
+
 // ExpectPlaceholders makes a placeholder [Unknown] instead of [Different]. It is for a server that omits
 // columns from all row images, so that the next update would undo a repair.
 func (c *Comparer) ExpectPlaceholders() { c.placeholders = Unknown }

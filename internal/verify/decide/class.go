@@ -18,7 +18,8 @@ const (
 	Different    // the last record differs from the row
 	Cascaded     // it differs only in columns that a foreign key can change
 	Outdated     // it precedes DDL that explains the difference
-	Incomparable // it has a placeholder, or an earlier format
+	Incomparable // it has an earlier format, or a value that cannot be compared
+	Partial      // it has a placeholder, from a server that is configured for partial row images
 
 	Unsettled      // the key kept changing, or its row cannot be encoded
 	Retained       // a key that the configuration keeps without a row, or with older values
@@ -39,7 +40,7 @@ type Set uint32
 const (
 	Deletes    = Set(1<<Extra | 1<<Truncated | 1<<Released)
 	Adds       = Set(1<<Missing) | Absent
-	Overwrites = Set(1<<Different | 1<<Cascaded | 1<<Outdated | 1<<Incomparable)
+	Overwrites = Set(1<<Different | 1<<Cascaded | 1<<Outdated | 1<<Incomparable | 1<<Partial)
 	Absent     = Set(1<<Expired | 1<<Omitted)
 	Writable   = Deletes | Adds | Overwrites | 1<<Revealing
 	// Differences prove that the topic differs from its table.

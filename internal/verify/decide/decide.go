@@ -72,7 +72,7 @@ func (s *Situation) plan() (d Decision) {
 	for _, m := range s.Marks {
 		concerned, explained = concerned|s.concerns(m), explained|s.explains(m)
 	}
-	doubtful := SetOf(Outdated, Incomparable)
+	doubtful := SetOf(Outdated, Incomparable, Partial)
 	d.Selected = Deletes | SetOf(Revealing, Missing, Different, Cascaded) | doubtful&concerned
 	if s.Request.All {
 		d.Selected |= doubtful

@@ -135,6 +135,7 @@ func TestDecide(t *testing.T) {
 	}
 	f("unmappable keys after DDL", "refuse 0 0 0", newKeys, Counts{Extra: 5, Missing: 5}, unaddressable(Counts{Extra: 5}), altered())
 	f("unverified after DDL", "run 0 0 900", "", Counts{Different: 450, Outdated: 450}, altered(), marked(mark.Verify))
+	f("expected placeholders after DDL", "run 0 0 0", "", Counts{Partial: 900}, altered())
 	f("adds after DDL", "wait 0 101 0", "max.writes", Counts{Missing: 101}, altered())
 	f("cascaded keys", "run 50 500 0", "", Counts{Extra: 50, Missing: 500}, marked(mark.Cascade), inKey)
 	f("at the write limit", "run 0 40 60", "", Counts{Missing: 40, Different: 60})
@@ -210,7 +211,8 @@ func TestKeeps_ClearsOnlyRefutedMarks(t *testing.T) {
 	f("difference", "[]", plain, Counts{Different: 1})
 	f("unsettled", "[]", plain, Counts{Unsettled: 1})
 	f("outdated", "[incomplete removed cascade verify]", plain, Counts{Outdated: 1})
-	f("placeholder", "[incomplete removed]", plain, Counts{Incomparable: 1})
+	f("earlier format", "[incomplete removed]", plain, Counts{Incomparable: 1})
+	f("expected placeholder", "[incomplete removed unverified]", plain, Counts{Partial: 1})
 	f("retention", "[values removed cascade verify unverified]", plain, Counts{Expired: 1})
 	f("no_data", "[values removed cascade verify unverified]", plain, Counts{Omitted: 1})
 	f("no_data, new keys", "[]", newKeys, Counts{Omitted: 1}, inKey)

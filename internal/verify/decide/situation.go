@@ -162,7 +162,7 @@ func (s *Situation) explains(m mark.Mark) Set {
 // reports returns the differences that m already states, so that they need no mark [mark.Verify].
 func (s *Situation) reports(m mark.Mark) Set {
 	switch {
-	case m.Reason == mark.Verify, !m.Reason.IsDamage():
+	case m.Reason == mark.Verify, !m.Reason.IsDamage(), m.Snapshot != "": // the snapshot may have passed the rows
 		return 0
 	case m.Reason == mark.Source, m.KeyChanged:
 		return ^Set(0)
@@ -180,10 +180,9 @@ func (s *Situation) reports(m mark.Mark) Set {
 	return set
 }
 
-// CountUnreported returns the number of differing keys that need the mark [mark.Verify], because no
-// other mark can have caused them. Outdated records count if the output is unverified, and
+// proves returns the classes that need a mark. Outdated records do if the output is unverified, and
 // stranded rows if DDL is the reason.
-func (s *Situation) CountUnreported() int64 {
+func (s *Situation) proves() Set {
 	set := Differences
 	if s.hasMark(isUnverified) {
 		set |= SetOf(Outdated)
@@ -191,10 +190,27 @@ func (s *Situation) CountUnreported() int64 {
 	if s.hasMark(isAltered) {
 		set |= SetOf(Stranded)
 	}
+	return set
+}
+
+// CountUnreported returns the number of differing keys that need the mark [mark.Verify], because no
+// other mark can have caused them.
+func (s *Situation) CountUnreported() int64 {
+	set := s.proves()
 	for _, m := range s.Marks {
 		set &^= s.reports(m)
 	}
 	return s.Found.Sum(set)
+}
+
+// ListReporting returns the marks that state some differences, and the number of all differing keys.
+func (s *Situation) ListReporting() (reasons []mark.Reason, keys int64) {
+	for _, m := range s.Marks {
+		if s.Found.Sum(s.proves()&s.reports(m)) > 0 {
+			reasons = append(reasons, m.Reason)
+		}
+	}
+	return reasons, s.Found.Sum(s.proves())
 }
 
 // concerns returns the classes whose keys may be an effect of m's cause, although they prove no difference.
@@ -205,7 +221,10 @@ func (s *Situation) concerns(m mark.Mark) Set {
 		set |= SetOf(Outdated)
 	}
 	if m.Reason != mark.Removed && m.Reason != mark.Incomplete {
-		set |= SetOf(Incomparable)
+		set |= SetOf(Incomparable, Partial)
+	}
+	if doubts { // the connector's notice covers them, and the next update would undo their repair
+		set &^= SetOf(Partial)
 	}
 	if s.mayLackRows(m) {
 		set |= Absent

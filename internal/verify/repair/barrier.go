@@ -37,6 +37,9 @@ type BarrierRequest struct {
 type Difference struct {
 	Output mark.Output `json:"output"`
 	Keys   int64       `json:"keys"`
+	// ReportedBy lists the marks that already state all these differences. They get a new serial instead of the
+	// mark [mark.Verify], unless one has been cleared meanwhile. It needs [Protocol] 5.
+	ReportedBy []mark.Reason `json:"reported_by,omitempty"`
 }
 
 // BarrierResponse describes a connector after the wait.
