@@ -86,7 +86,7 @@
         - "it has continued without"
         - "its binlog was reset or replaced"
       remedy: >-
-        Use a server that has these transactions, or wait for a restored replica to catch up. As a last resort, [start over](guides/runbook.md#start-over), which skips the missing changes (see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database)). With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. With `snapshot.mode=when_needed`, the connector starts over by itself, but you must still [repair the topics](guides/disasters.md#the-last-step).
+        Use a server that has these transactions, or wait for a restored replica to catch up. After a failover, [recover from it](guides/disasters.md#failover-that-lost-transactions). As a last resort, [start over](guides/runbook.md#start-over), which skips the missing changes (see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database)). With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. With `snapshot.mode=when_needed`, the connector starts over by itself, but you must still [repair the topics](guides/disasters.md#the-last-step).
     - match:
         - "rolled back when first read is now committed"
         - "did not resend the rows of a prepared XA branch"
