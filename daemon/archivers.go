@@ -16,6 +16,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/internal/archive"
 	"cdcd/internal/archive/archiver"
+	"cdcd/internal/mark"
 	"cdcd/internal/verify"
 	"cdcd/offsets"
 	"cdcd/schema"
@@ -86,7 +87,7 @@ func (c *monitoredConnector) setArchiverMode(ctx context.Context, mode archiverM
 	if mode == archiverCrashed {
 		log.Error("not starting an archiver that may crash the process", zap.Error(errArchiverCrashLoop))
 	}
-	a := &startedArchiver{Archiver: archiver.New(&archivedConnector{storedConnector: c.storedConnector, log: log}, log), mode: mode}
+	a := &startedArchiver{Archiver: archiver.New(&archivedConnector{storedConnector: c.storedConnector, log: log, findRecorder: c.findRecorder}, log), mode: mode}
 	ctx, a.stop = context.WithCancel(ctx)
 	c.archiver.Store(a)
 	if mode == archiverRunning {
@@ -100,7 +101,8 @@ func (c *monitoredConnector) setArchiverMode(ctx context.Context, mode archiverM
 type archivedConnector struct {
 	storedConnector
 
-	log *zap.Logger
+	log          *zap.Logger
+	findRecorder func(name string) *mark.Recorder
 
 	mu      sync.Mutex // guards the remaining fields
 	parsed  *archiver.Config
@@ -125,7 +127,7 @@ func (c *archivedConnector) Config(refresh bool) (*archiver.Config, error) {
 			c.parsed = nil
 		default:
 			c.parsed = &archiver.Config{Config: *monitorConfig(cfg), Archive: *cfg.Archive, Origin: cfg.Filter.Origin(), Sources: cfg.Sources, Revision: version.revision, DataDir: c.worker.DataDir}
-			c.parsed.Tables = c.watchTables(cfg.Filter)
+			c.parsed.Tables, c.parsed.MarkUnverified = c.watchTables(cfg.Filter), c.markUnverified
 		}
 		c.version = version
 	}
@@ -143,6 +145,18 @@ func (c *archivedConnector) Config(refresh bool) (*archiver.Config, error) {
 		}
 	}
 	return c.parsed, nil
+}
+
+// markUnverified prefers the connector's recorder, because only a start divides a mark of all outputs in raft.
+func (c *archivedConnector) markUnverified(ctx context.Context, cause string) error {
+	if recorder := c.findRecorder(c.name); recorder != nil {
+		recorder.Add(mark.OfAll(mark.Unverified), cause)
+		return recorder.Flush(ctx)
+	}
+	if levelOf(c.node) < offsets.Level5 { // the archiver's warning must suffice
+		return nil
+	}
+	return c.node.Store(c.name, 0).UpdateMarks(ctx, mark.NewUpdate(mark.After(c.Stored().State, mark.Output{}, mark.Unverified, cause)))
 }
 
 // watchTables returns an [archiver.Config.Tables] function, which reads the history only after a change.

@@ -8,6 +8,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/internal/server/monitor"
 	"cdcd/offsets"
 )
@@ -44,6 +45,8 @@ func monitorConfig(cfg config.Config) *monitor.Config {
 // monitoredConnector implements [monitor.Connector] with the cluster's state.
 type monitoredConnector struct {
 	storedConnector
+
+	findRecorder func(name string) *mark.Recorder
 
 	archiver atomic.Pointer[startedArchiver] // nil if the archive is off
 	failover atomic.Pointer[monitor.Failover]

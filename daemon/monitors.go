@@ -20,6 +20,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/internal/archive/archiver"
 	"cdcd/internal/health/status"
+	"cdcd/internal/mark"
 	"cdcd/internal/server/monitor"
 	"cdcd/offsets"
 	"cdcd/retry"
@@ -30,10 +31,11 @@ import (
 // as paused ones. The same node runs the connector's [archiver.Archiver]. The zero value monitors
 // nothing until run is called. Its methods may be called concurrently.
 type monitors struct {
-	nodeID   string
-	listRuns func() []connector.Run // must be set before run is called
-	limiter  monitor.Limiter
-	running  atomic.Pointer[map[string]runningMonitor] // by connector name; copy-on-write
+	nodeID       string
+	listRuns     func() []connector.Run           // must be set before run is called
+	findRecorder func(name string) *mark.Recorder // likewise; see [connector.Manager.Marks]
+	limiter      monitor.Limiter
+	running      atomic.Pointer[map[string]runningMonitor] // by connector name; copy-on-write
 }
 
 type runningMonitor struct {
@@ -93,7 +95,7 @@ func (m *monitors) run(ctx context.Context, node *cluster.Node, key property.Key
 		for name, target := range inputs.targets {
 			r, running := previous[name]
 			if !running {
-				r.connector = &monitoredConnector{storedConnector: storedConnector{node, key, worker, name}}
+				r.connector = &monitoredConnector{storedConnector: storedConnector{node, key, worker, name}, findRecorder: m.findRecorder}
 			}
 			current[name] = r.withTarget(target, inputs.failovers[name])
 		}

@@ -57,7 +57,7 @@ func newRunner(ctx context.Context, d *Daemon, sinks connector.SinkOpener, topic
 	r.metrics.key, r.metrics.listOwned = key, func() map[string][]byte { return listOwnedConfigs(d.node) }
 	registry.MustRegister(&r.metrics)
 	r.manager = connector.NewManager(ctx, r.buildConnector)
-	d.monitors.listRuns = r.manager.Runs
+	d.monitors.listRuns, d.monitors.findRecorder = r.manager.Runs, r.manager.Marks
 	r.starter = openStarter(ctx, r.manager, d.dataDir, r.wantedRevision, d.log)
 	return r
 }
