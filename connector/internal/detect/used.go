@@ -134,8 +134,8 @@ func (o *Observer) filterUsed(ctx context.Context, outputs []mark.Output, find t
 	return used, nil
 }
 
-// distrustRerouted covers the used topics that filterUsed omits, because a transform names them. They get
-// no mark, since several tables or connectors may share them by design.
+// distrustRerouted covers the used topics that filterUsed omits, because a transform names them. They are
+// only unverified, since several tables or connectors may share them by design.
 func (o *Observer) distrustRerouted(ctx context.Context, outputs []mark.Output, find tableFinder) error {
 	if o.cfg.Watchable == nil || len(outputs) == 0 || len(o.session.Connector.Format.Transforms) == 0 {
 		return nil
@@ -157,6 +157,7 @@ func (o *Observer) distrustRerouted(ctx context.Context, outputs []mark.Output, 
 	}
 	used, err := o.cfg.Watchable.FilterUsed(ctx, slices.Collect(maps.Keys(groups)), time.Time{})
 	for _, name := range used {
+		o.marks.Add(mark.Cause{Reason: mark.Unverified, Outputs: groups[name]}, "the topic had records before the connector's first start")
 		o.marks.Distrust(groups[name])
 	}
 	return err
