@@ -12,6 +12,8 @@ import (
 // Traits describes what a repair can do for an output.
 type Traits struct {
 	Unverifiable string // see [Mark.Unverifiable]
+	// Comparable means that a verification can compare the output, even if Unverifiable rules out a repair.
+	Comparable bool
 	// CanDelete means that an operator can delete the keys without a row, although Unverifiable is set.
 	CanDelete bool
 	// Unmappable is the reason why a repair can only add rows, or "".

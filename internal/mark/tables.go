@@ -35,6 +35,9 @@ func (r *Recorder) describe(m Mark) Mark {
 		m.Unverifiable, m.Topic, m.Dropped = "the table does not exist", "", cmp.Or(m.Dropped, time.Now().UTC())
 	default:
 		traits := r.cfg.Scope.Traits(t, m.Output)
+		if m.Reason == Unverified && traits.Comparable {
+			traits.Unverifiable = ""
+		}
 		m.Unverifiable, m.Topic, m.Dropped = Clip(traits.Unverifiable), "", time.Time{}
 		if m.Unverifiable == "" {
 			m.Topic = Clip(r.cfg.Scope.Topic(t, m.Output))

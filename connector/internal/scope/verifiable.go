@@ -32,6 +32,7 @@ func (s *Scope) Traits(t *schema.Table, o mark.Output) mark.Traits {
 		output, isKafka := analyzer.Output(t, cmp.Or(o.Contract, event.ChangeTopicOnly)), s.cfg.SinkType == ""
 		traits := mark.Traits{
 			Unverifiable: s.explainRefusal(output), CanDelete: output.CanDelete && isKafka, RetainsKeys: output.RetainsKeys, KeySpace: output.KeySpace(),
+			Comparable: output.Refusal == "" && isKafka && s.cfg.Snapshot.Streams(),
 		}
 		if _, err := rows.NewKeyMapper(t, output.Key); err != nil && traits.Unverifiable == "" {
 			traits.Unmappable = err.Error()

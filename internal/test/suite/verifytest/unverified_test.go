@@ -19,6 +19,20 @@ func (f *fixture) awaitUnverified(name string, count int) (list status.MarkList)
 	return list
 }
 
+func TestUnverified_TableThatCannotBeRepaired(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, setup{})
+	f.exec("CREATE TABLE t (id INT PRIMARY KEY, n INT) ENGINE=MyISAM", "INSERT INTO t VALUES (1, 1)")
+	name := f.addConnector("m", nil)
+	f.start()
+	f.exec("ALTER TABLE t MODIFY n BIGINT")
+	if fix := f.awaitUnverified(name, 1).Unverified[0].Fix; !strings.HasPrefix(fix, "cdcd verify ") {
+		t.Errorf("the command is %q", fix)
+	}
+	f.command(name, "--unverified").wait().wantCode(0)
+	f.awaitUnverified(name, 0)
+}
+
 func TestUnverified_EndsOrBecomesMark(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, setup{})
