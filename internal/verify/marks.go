@@ -81,8 +81,6 @@ func (c checkpoint) conclude(finished []task) (differences []repair.Difference, 
 	for _, t := range finished {
 		if n := t.result.countUnreported(); n > 0 {
 			differences = append(differences, repair.Difference{Output: t.markOutput(), Keys: n})
-		} else if reasons, n := t.result.situation.ListReporting(); n > 0 && !t.result.intended {
-			differences = append(differences, repair.Difference{Output: t.markOutput(), Keys: n, ReportedBy: reasons})
 		}
 		for _, m := range c.marks[t.outputID] {
 			if t.result.explainKept(m) != "" {
@@ -110,6 +108,11 @@ func (v *verifier) updateMarks(ctx context.Context) {
 	if err == nil {
 		err = v.sendSummaries(ctx)
 	}
+	// The daemon's runs have read the current marks. A new serial follows the summaries, whose obstacles apply
+	// only to the serials of the checkpoint.
+	if err == nil && v.Unattended == nil {
+		err = v.sendMarks(ctx, v.listReported(), nil)
+	}
 	if err == nil && v.Unattended == nil {
 		remaining, err = v.listMarks(ctx)
 	}
@@ -119,13 +122,21 @@ func (v *verifier) updateMarks(ctx context.Context) {
 	v.reportRemaining(remaining)
 }
 
+// listReported returns the differences that the marks of the checkpoint state, which may since have been cleared.
+func (v *verifier) listReported() (differences []repair.Difference) {
+	for _, t := range v.tasks[:len(v.report.Results)] {
+		reasons, n := t.result.situation.ListReporting()
+		if v.status.Protocol == 0 {
+			reasons = nil
+		}
+		if n > 0 && !t.result.intended && !t.result.SetsMark() {
+			differences = append(differences, repair.Difference{Output: t.markOutput(), Keys: n, ReportedBy: reasons})
+		}
+	}
+	return differences
+}
+
 func (v *verifier) sendMarks(ctx context.Context, differences []repair.Difference, clean []mark.Selector) error {
-	if v.Unattended != nil { // it has read the current marks, and a new serial would start another run
-		differences = slices.DeleteFunc(differences, func(d repair.Difference) bool { return d.ReportedBy != nil })
-	}
-	for i := 0; v.status.Protocol == 0 && i < len(differences); i++ {
-		differences[i].ReportedBy = nil
-	}
 	for batch := range slices.Chunk(differences, maxDifferences) {
 		err := v.retryRequest(ctx, func(ctx context.Context) error {
 			_, err := v.Daemon.Barrier(ctx, repair.BarrierRequest{Differences: batch})
