@@ -162,7 +162,7 @@ func TestMarks_Cascades(t *testing.T) {
 			check := func(statements, want string) {
 				t.Helper()
 				if v == mysqltest.MySQL97 { // it logs cascades
-					want = ""
+					want = strings.Join(slices.DeleteFunc(strings.Fields(want), func(m string) bool { return strings.HasSuffix(m, ":cascade") }), " ")
 				}
 				m.check(strings.ReplaceAll(statements, "$root", root), want)
 			}
@@ -191,7 +191,7 @@ func TestMarks_Cascades(t *testing.T) {
 			m.exec("DELETE FROM renamed; ALTER TABLE c1 DROP FOREIGN KEY c1_ibfk_1")
 			m.run(cfg, func() { check("DO 'the key was dropped during the pause'", "c1:cascade c2:cascade") })
 			m.exec("CREATE TABLE _c3_gho LIKE c3; DELETE FROM " + root + " WHERE id = 2; RENAME TABLE c3 TO _c3_del, _c3_gho TO c3; DROP TABLE _c3_del")
-			m.run(cfg, func() { check("DO 'a swap removed the key during the pause'", "c3:cascade") })
+			m.run(cfg, func() { check("DO 'a swap removed the key during the pause'", "c3:cascade c3:unverified") })
 			m.exec("ALTER TABLE c3 ADD CONSTRAINT harmless FOREIGN KEY (p) REFERENCES c2 (id); ALTER TABLE c3 DROP FOREIGN KEY harmless; " +
 				"ALTER TABLE c3 ADD FOREIGN KEY (p) REFERENCES " + root + " (id) ON DELETE CASCADE; ALTER TABLE c3 DROP FOREIGN KEY c3_ibfk_1")
 			m.run(cfg, func() {
@@ -360,9 +360,9 @@ func TestMarks_OnlineSchemaChange(t *testing.T) {
 				m.check("DO '"+clauses+"'", want)
 			}
 			m.run(cfg, func() {
-				m.check("CREATE TABLE t (id INT PRIMARY KEY, p DECIMAL(10,3), b BOOL, j JSON, s VARCHAR(9) UNIQUE, g INT AS (id + 1)); "+
+				m.check("CREATE TABLE t (id INT PRIMARY KEY, p DECIMAL(10,3), b TINYINT, j JSON, s VARCHAR(9) UNIQUE, g INT AS (id + 1)); "+
 					"INSERT INTO t (id, p, b, s) VALUES (1, 1.256, 1, 'a'), (2, 2, 1, 'b')", "")
-				alter("ADD n INT, ADD INDEX (p), MODIFY s VARCHAR(99)", "")
+				alter("ADD n INT, ADD INDEX (p), MODIFY s VARCHAR(99)", "t:unverified")
 				alter("MODIFY p DECIMAL(10,1)", "t:values")
 				alter("ADD UNIQUE (b)", "t:removed")
 				m.check("INSERT INTO outbox VALUES (1, 'a', '1', '{}'), (2, 'a', '2', '{}'); DELETE FROM outbox LIMIT 1; TRUNCATE outbox; DROP TABLE outbox", "")
