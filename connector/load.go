@@ -53,7 +53,8 @@ func (s *session) resume(ctx context.Context) (*startPoint, error) {
 		return nil, err
 	}
 	if s.gainsFingerprint(state.Position) {
-		if err := s.checkDefinitions(ctx, b, state.Position); err != nil {
+		dropped := findDropped(tables) // the start has yet to load the tables that an edit has added
+		if err := s.checkDefinitions(ctx, b, state.Position, func(id schema.ID) bool { return dropped[id] != 0 }); err != nil {
 			return nil, err
 		}
 		s.markFirstFingerprint(b.state)

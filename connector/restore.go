@@ -96,7 +96,7 @@ const uncomparedCause = "cdcd cannot compare its position with the server's hist
 // An error restarts the session.
 func (t *checkedTracker) CheckUncompared(at event.Position) error {
 	s := t.s
-	if err := s.checkDefinitions(t.ctx, s.at, at); err != nil {
+	if err := s.checkDefinitions(t.ctx, s.at, at, s.cfg.Filter.Table); err != nil {
 		return err
 	}
 	if len(s.memory.contradicted) > 0 { // only a start can discard them
@@ -110,8 +110,8 @@ const contradictedCause = "the server has another definition of the table, as af
 
 // checkDefinitions marks the tables whose definitions at a position the server contradicts. Nothing else can
 // reveal a restore if the position has nothing to compare.
-func (s *session) checkDefinitions(ctx context.Context, b *startPoint, at event.Position) error {
-	ids, err := s.newChecker(b).FindContradicted(ctx, at)
+func (s *session) checkDefinitions(ctx context.Context, b *startPoint, at event.Position, shouldKnow func(schema.ID) bool) error {
+	ids, err := s.newChecker(b).FindContradicted(ctx, at, shouldKnow)
 	if err != nil {
 		return fmt.Errorf("%w: %s", errTableQuery, err.Error()) // the tailer must not reconnect for its cause
 	}

@@ -1,6 +1,7 @@
 package confirm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -15,9 +16,10 @@ import (
 )
 
 // FindContradicted applies the DDL after a position to a copy of the tracker, and returns the captured tables
-// that then differ from the server's. If there are any, it adds the tables that the tracker lacks, which the same
-// missed DDL may have created. It returns none if a permanent error prevents the comparison.
-func (c *Checker) FindContradicted(ctx context.Context, at event.Position) (ids []schema.ID, _ error) {
+// that then differ from the server's. That includes those that the tracker lacks, if it should know them. If
+// there are any, it adds the other tables that the tracker lacks, which the same missed DDL may have created. It
+// returns none if a permanent error prevents the comparison.
+func (c *Checker) FindContradicted(ctx context.Context, at event.Position, shouldKnow func(schema.ID) bool) ([]schema.ID, error) {
 	srv, err := source.Dial(ctx, c.Source)
 	if err != nil {
 		return nil, err
@@ -29,55 +31,67 @@ func (c *Checker) FindContradicted(ctx context.Context, at event.Position) (ids 
 	} else if err != nil {
 		return nil, c.dropPermanent(err)
 	}
-	tables, err := server.ListTables(ctx, srv, c.Tracker.Tracks)
+	lacking, err := server.ListTables(ctx, srv, c.Tracker.Tracks)
 	if err != nil {
 		return nil, c.dropPermanent(err)
 	}
 	unread := r.tracker.Unread()
-	tables = slices.DeleteFunc(tables, func(id schema.ID) bool { return r.tracker.Table(id) != nil || unread[id] != "" })
-	for _, t := range c.Tracker.Tables() {
-		if !c.Binlog.Capture(t.ID) {
+	known := map[schema.ID]bool{} // Versions includes the sequences
+	for _, t := range r.tracker.Versions() {
+		known[t.ID] = true
+	}
+	lacking = slices.DeleteFunc(lacking, func(id schema.ID) bool { return known[c.Tracker.Stored(id)] || unread[c.Tracker.Stored(id)] != "" })
+	suspects := slices.DeleteFunc(slices.Clone(lacking), func(id schema.ID) bool {
+		return (!c.Binlog.Capture(id) && !c.Binlog.Capture(r.findOrigin(id))) || (c.Tracker.Table(id) == nil && !shouldKnow(id))
+	})
+	for _, t := range r.tracker.Tables() {
+		if !c.Binlog.Capture(t.ID) && !c.Binlog.Capture(r.findOrigin(t.ID)) {
 			continue
 		}
-		var difference string
-		if expected := r.tracker.Table(t.ID); expected != nil {
-			difference, err = c.describeDifference(ctx, srv, expected)
-		} else if slices.Contains(tables, t.ID) {
-			difference = "it exists only on the server"
-		}
+		difference, err := c.describeDifference(ctx, srv, t)
 		if err != nil {
 			return nil, err
 		}
 		if difference != "" {
 			c.Logger.Info("a stored definition differs from the server's", zap.Stringer("table", t.ID), zap.String("difference", difference))
-			ids = append(ids, t.ID)
+			suspects = append(suspects, t.ID)
 		}
 	}
-	if len(ids) == 0 {
+	if len(suspects) == 0 {
 		return nil, nil
 	}
-	concurrent, complete, err := c.findLaterDDL(ctx, srv, r.end, "", ids, ids)
-	ids = slices.DeleteFunc(ids, func(id schema.ID) bool { return !complete || concurrent[id] != nil })
-	if len(ids) == 0 {
+	concurrent, complete, err := c.findLaterDDL(ctx, srv, r.end, "", suspects, suspects)
+	suspects = slices.DeleteFunc(suspects, func(id schema.ID) bool { return !complete || concurrent[id] != nil })
+	if len(suspects) == 0 {
 		return nil, err
 	}
-	for _, id := range slices.Concat(tables, r.renamed) {
-		if c.Tracker.Tracks(id) && !slices.Contains(ids, id) {
-			ids = append(ids, id)
+	return c.listUnreported(r, slices.Concat(suspects, lacking)), nil
+}
+
+// listUnreported returns the current and former names of some tables, unless they are already unknown.
+func (c *Checker) listUnreported(r replay, tables []schema.ID) (ids []schema.ID) {
+	unread := c.Tracker.Unread()
+	for _, table := range tables {
+		for _, id := range []schema.ID{table, r.findOrigin(table)} {
+			if c.Tracker.Tracks(id) && unread[id] == "" && !slices.Contains(ids, id) {
+				ids = append(ids, id)
+			}
 		}
 	}
-	return ids, nil
+	return ids
 }
 
 // replay is the result of the unread DDL.
 type replay struct {
 	tracker *schema.Tracker
 	end     event.Position
-	renamed []schema.ID // the renamed tables that the tracker lacked
+	origins map[schema.ID]schema.ID // the first name of each renamed table
 }
 
+func (r replay) findOrigin(id schema.ID) schema.ID { return cmp.Or(r.origins[id], id) }
+
 func (c *Checker) replayDDL(ctx context.Context, srv *source.Server, since event.Position) (r replay, err error) {
-	r.tracker = c.NewTracker()
+	r.tracker, r.origins = c.NewTracker(), map[schema.ID]schema.ID{}
 	for _, t := range c.Tracker.Versions() {
 		r.tracker.Put(new(*t))
 	}
@@ -86,8 +100,9 @@ func (c *Checker) replayDDL(ctx context.Context, srv *source.Server, since event
 	}
 	r.end, err = c.surveyLater(ctx, srv, since, func(g *binlog.Group) bool {
 		for _, d := range g.DDL {
-			if renames := r.tracker.Renames(d); len(renames) == 1 && r.tracker.Table(renames[0].From) == nil {
-				r.renamed = append(r.renamed, renames[0].From)
+			for _, rename := range r.tracker.Renames(d) {
+				r.origins[rename.To] = r.findOrigin(rename.From)
+				delete(r.origins, rename.From)
 			}
 			if _, err := r.tracker.Follow(d); err != nil {
 				return true // the stream reports the statement

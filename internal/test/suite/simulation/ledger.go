@@ -151,7 +151,7 @@ func (l *ledger) countTouches(table, cause string) (n int) {
 
 // mayBeUnknown reports whether the connector may lack the definition of a table.
 func (l *ledger) mayBeUnknown(table string) bool {
-	return l.wasTouched(table, []string{"hidden-alter", "reloaded"}) || l.hasDoubtfulRename(table)
+	return l.wasTouched(table, []string{"hidden-alter", "reloaded"}) || l.hasDoubtfulRename(table) || l.trace.occurred("effect", "hidden-undo")
 }
 
 const doubtfulRename = "doubtful-rename"

@@ -98,6 +98,8 @@ func (o *observer) explainsMark(s settings, key mark.Key) bool {
 	case key.Reason == mark.Verify:
 		wasFiltered := had("touch") && o.trace.occurred("option", "drops=filtered") && s["drops"] != "filtered"
 		return o.ledger.mayLackChanges(table, topicOf(s, key.Output)) || o.trace.occurred("option", "drops=updates") || wasFiltered
+	case key.Reason == mark.Removed: // the connector may have missed the creation of the copy
+		return o.trace.occurred("effect", "hidden-undo") && had("swap")
 	case key.Reason == mark.Replaced: // the connector may have missed or doubted the rename that freed the name
 		return (o.trace.occurred("effect", "hidden-undo") || o.ledger.hasDoubtfulRename(table)) && had("rename-back")
 	case key.Reason == mark.Cascade && s.isOn("foreign-key") && strings.HasPrefix(table, childTable):
