@@ -109,8 +109,9 @@ func newRig(t *testing.T) *rig {
 
 // crash starts a new recorder with the tables a and b.
 func (g *rig) crash() {
-	g.Recorder = NewRecorder(Config{Store: g.raft, Scope: g, Logger: zap.NewNop(), Position: func() string { return "here" }, Commit: func() {},
-		HasLevel5: g.raft.level5.Load})
+	g.Recorder = NewRecorder(Config{
+		Store: g.raft, Scope: g, Logger: zap.NewNop(), Position: func() string { return "here" }, Commit: func() {}, HasLevel5: g.raft.level5.Load,
+	})
 	g.check(g.Load(g.t.Context()))
 	g.check(g.Attach(g.t.Context(), g.topic, g.topic.stamp))
 	g.SetTables([]*schema.Table{{ID: tableID("a")}, {ID: tableID("b")}}, map[schema.ID]schema.Version{tableID("early"): 5, tableID("late"): 6})

@@ -99,8 +99,6 @@ func (r *Result) findObstacles(marks []mark.Mark) map[mark.Reason]mark.Obstacle 
 		o := r.situation.Obstacle(kept, remedy)
 		t, listed := &r.situation.Topic, o.Reason == r.listedRefusal
 		switch {
-		case r.mismatch != "":
-			o = r.mismatchObstacle()
 		case !m.Reason.IsDamage():
 			if len(marks) > 1 || kept == "" || r.SetsMark() || r.IsTransient() {
 				continue
@@ -118,8 +116,4 @@ func (r *Result) findObstacles(marks []mark.Mark) map[mark.Reason]mark.Obstacle 
 		found[m.Reason] = o
 	}
 	return found
-}
-
-func (r *Result) mismatchObstacle() mark.Obstacle {
-	return mark.Obstacle{Reason: r.mismatch, Remedy: mark.ByDismissal}
 }

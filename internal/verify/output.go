@@ -145,8 +145,7 @@ func (r *outputRun) addDamagedLabels(ctx context.Context) error {
 	table := r.output.Table
 	for _, name := range columns {
 		if r.Config.Filter.Column(table.ID, name) || r.Config.Filter.HasContract(table.ID) || slices.Contains(table.Key, table.Column(name)) {
-			r.result.mismatch = "the server stores other labels for column " + name + " than the connector publishes; redefine them in a character set that contains them"
-			r.addUnknown(r.result.mismatch)
+			r.addUnknown("the server stores other labels for column " + name + " than the connector publishes; redefine them in a character set that contains them")
 		}
 	}
 	return err

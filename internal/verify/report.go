@@ -108,7 +108,6 @@ type Result struct {
 	unlocated error       // the reason why the stranded rows could not be counted
 	intended  bool        // the configuration may explain any difference
 	// listedRefusal is the refusal that the list of marks shows for as long as it applies, or "".
-	mismatch      string // a lasting difference between the definitions of the server and the connector
 	listedRefusal string
 	flags         runFlags
 	transient     bool // a finding depends on the timing of this run

@@ -12,7 +12,6 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/internal/base/message"
 	"cdcd/internal/hide"
-	"cdcd/internal/mark"
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/repair"
 	"cdcd/internal/verify/rows"
@@ -93,15 +92,6 @@ func Run(ctx context.Context, options Options) (*Report, error) {
 	v.updateMarks(ctx)
 	return &v.report, os.RemoveAll(v.dir)
 }
-
-// MismatchError means that a table's definition on the server differs from that of a connector which has caught up.
-type MismatchError struct {
-	error
-
-	Obstacle mark.Obstacle
-}
-
-func (e MismatchError) Unwrap() error { return e.error }
 
 // LacksSpace reports whether a run has failed because it does not fit Unattended.Quota.
 func LacksSpace(err error) bool {
@@ -185,7 +175,6 @@ func selectTasks(outputs map[outputID]*compare.Output, names []string) []task {
 // runTask verifies an output and sets its result. It passes the findings to repairs unless that is
 // nil. After DDL or a failover, it reconnects and retries.
 func (v *verifier) runTask(ctx context.Context, t task, repairs *repairQueue) error {
-	var version schema.Version // that of the first attempt
 	for attempt := 1; ; attempt++ {
 		output := v.outputs[t.outputID]
 		if output == nil {
@@ -197,7 +186,6 @@ func (v *verifier) runTask(ctx context.Context, t task, repairs *repairQueue) er
 			t.result.Skipped, t.result.Ignored = output.Refusal, output.Eventful
 			return nil
 		}
-		version = cmp.Or(version, output.Table.Version)
 		err := v.verifyOutput(ctx, output, t.result, repairs)
 		if err == nil {
 			return nil
@@ -206,10 +194,6 @@ func (v *verifier) runTask(ctx context.Context, t task, repairs *repairQueue) er
 			return fmt.Errorf("table %s: %w", t.table, err)
 		}
 		if attempt == maxAttempts || source.IsDenied(err) {
-			if changed, ok := errors.AsType[*rows.DefinitionError](err); ok && changed.Difference != "" && output.Table.Version == version {
-				t.result.mismatch = "the server's definition differs from the connector's: " + changed.Difference
-				err = MismatchError{err, t.result.mismatchObstacle()}
-			}
 			if v.Unattended != nil { // the scheduler retries it, and does not count the output as verified
 				return err
 			}

@@ -86,9 +86,6 @@ func (s *Scheduler) execute(ctx context.Context, j job, verifyOutput func(contex
 		}
 		log.Warn("a verification failed", zap.String("error", text), zap.String("stack", stack))
 		s.update(j.output, func(rec *record) { r.recordFailure(rec, text, stalled) })
-		if mismatch, ok := errors.AsType[verify.MismatchError](err); ok {
-			r.setObstacle(mismatch.Obstacle)
-		}
 		if verify.LacksSpace(err) && !j.trigger.isBackground() { // the scan that it has interrupted cannot free its space
 			_ = verify.RemoveCheckpoints(s.cfg.Node.workDir(true), s.cfg.Connector)
 		}
@@ -108,16 +105,6 @@ func (s *Scheduler) execute(ctx context.Context, j job, verifyOutput func(contex
 		}
 	}
 	s.update(j.output, func(rec *record) { r.recordResult(rec, v.Through) })
-}
-
-// setObstacle explains why the run cannot end the marks that it began with.
-func (r *run) setObstacle(o mark.Obstacle) {
-	var through mark.Serial
-	found := map[mark.Reason]mark.Obstacle{}
-	for _, m := range r.marks {
-		through, found[m.Reason] = max(through, m.Serial), o
-	}
-	r.cfg.Marks.SetObstacles(r.output, through, found)
 }
 
 // skip leaves an output unverified, with a notice instead of a failure. A retry reads only the estimates.

@@ -84,7 +84,9 @@ func awaitProgress(w *world, reached func(connector.Status) bool) bool {
 // auditSilence requires that cdcd has never stopped, or suspected damage. Before finalize, a mark is only logged.
 func auditSilence(w *world) {
 	for _, sign := range []struct{ property, phrase string }{
-		{"stop", "connector failed"}, {"mark", markedMessage}, {"unverified", unverifiedMessage},
+		{"stop", "connector failed"},
+		{"mark", markedMessage},
+		{"unverified", unverifiedMessage},
 		{"false alarm", "lacks its marker"}, {"false alarm", "repaired keys"},
 	} {
 		if line := w.trace.findLine(sign.phrase); line != "" {

@@ -15,7 +15,7 @@ type fault struct {
 type checks = []oracle.Check
 
 var faults = []fault{
-	{"converted-labels", situation.convertsLabels, checks{oracle.FalselyClear}},
+	{"converted-labels", situation.convertsLabels, checks{oracle.Unrepaired, oracle.FailedRemedy}},
 	{"keyless-record", situation.suspendsKey, checks{oracle.Stop, oracle.FailedRemedy}},
 }
 
