@@ -73,6 +73,9 @@ func (r *record) isHandled(m mark.Mark, identity string) bool {
 
 // listUnhandled returns the marks that a run with the given identity could clear.
 func (s *situation) listUnhandled(identity string) []mark.Mark {
+	if slices.ContainsFunc(s.marks, func(m mark.Mark) bool { return m.Unverifiable != "" }) {
+		return nil // a comparison may be possible, but the state "unverified" adds nothing to such a mark
+	}
 	return slices.DeleteFunc(slices.Clone(s.marks), func(m mark.Mark) bool { return s.isHandled(m, identity) })
 }
 
