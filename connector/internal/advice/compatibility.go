@@ -151,6 +151,34 @@ func (f *CompatChecker) CompareKeys(before, now *schema.Table) (columns []int, c
 	return next.keyColumns, !bytes.Equal(old.sample, next.sample)
 }
 
+// ListSelecting returns the columns that may decide whether a row has a record, and its topic and partition.
+func (f *CompatChecker) ListSelecting(t *schema.Table) (names []string) {
+	if len(f.transforms) == 0 {
+		return nil
+	}
+	all := make([]string, len(t.Columns))
+	for i := range t.Columns {
+		all[i] = t.Columns[i].Name
+	}
+	templates, err := f.records.Encoder.Templates(t)
+	if err != nil {
+		return all
+	}
+	for _, template := range templates {
+		e := f.transforms.Explore(template.Record, layout.SampleRow(t, template.Record), func([]shape.Value) error { return nil })
+		isRouted := func(b transform.Branch) bool { return b.RowTopic || (b.Partition != nil && !b.Partition.IsNull()) }
+		if e.Incomplete || e.Routes || slices.ContainsFunc(e.Branches, isRouted) {
+			return all
+		}
+		for _, condition := range e.Conditions {
+			for _, i := range layout.Columns(condition) {
+				names = append(names, all[i])
+			}
+		}
+	}
+	return names
+}
+
 // PublishesTruncate reports whether TRUNCATE produces a record in a table's change topic.
 func (f *CompatChecker) PublishesTruncate(t *schema.Table) bool {
 	records, err := f.records.Describe(t)

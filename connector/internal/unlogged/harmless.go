@@ -156,8 +156,9 @@ func (s *statement) findKept(a *alteration, o mark.Output) kept {
 			keys = append(keys, a.after.Columns[i].Name)
 		}
 		values = s.listPublished(a, o.Table)
-		if len(s.cfg.Connector.Format.Transforms) > 0 { // a value may select the records, their topic or their partition
-			keys = append(keys, slices.DeleteFunc(slices.Clone(values), func(name string) bool { return a.before.Column(name) < 0 && !isChanged(name) })...)
+		keys = append(keys, s.cfg.Records.ListSelecting(a.before)...)
+		if s.cfg.Connector.Format.Transforms.DropsRows() && slices.ContainsFunc(values, isChanged) { // a filter may read a converted value
+			return keptNothing
 		}
 		former := s.noteFormerColumns(o.Table, a)
 		isReused := func(name string) bool { return a.before.Column(name) < 0 && former.precedes(a.before, name) }

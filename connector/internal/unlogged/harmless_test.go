@@ -53,6 +53,8 @@ func TestDetector_Unverified(t *testing.T) {
 	f("ALTER TABLE t ADD x INT; ALTER TABLE t DROP a", "t:unverified",
 		"transforms", "p", "transforms.p.type", "io.debezium.transforms.partitions.PartitionRouting",
 		"transforms.p.partition.payload.fields", "change.a", "transforms.p.partition.topic.num", "3")
+	f("ALTER TABLE t ADD x INT; ALTER TABLE t DROP x, DROP n; ALTER TABLE t DROP a", "t:unverified",
+		"transforms", "f", "transforms.f.type", "io.debezium.transforms.Filter", "transforms.f.language", "jsr223.groovy", "transforms.f.condition", "value.after?.a == 1")
 	f("SET STATEMENT alter_algorithm=COPY FOR ALTER TABLE g ADD INDEX (s)", "g:unverified")
 	f("CREATE TABLE _t_gho LIKE t; RENAME TABLE t TO _t_del, _t_gho TO t", "t:unverified")
 

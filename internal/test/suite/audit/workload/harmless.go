@@ -42,9 +42,17 @@ func IsHarmless(steps []scenario.Step, tables []*oracle.Table) bool {
 		case step.Verb == scenario.SQL && rowChange.MatchString(step.Text):
 		case step.Verb != scenario.SQL, match == nil, hasColumn(func(c sqlgen.Column) bool { return c.IsGenerated() }):
 			return false
-		case match[2] != "" && !isStrict && hasColumn(func(c sqlgen.Column) bool { return isKind(&c, "date", "datetime") }):
-			return false // the server may copy the table for a new column, and then replaces invalid dates
+		case (match[2] != "" || slices.ContainsFunc(tables, hasUniqueBlob)) && !isStrict && hasColumn(func(c sqlgen.Column) bool { return isKind(&c, "date", "datetime") }):
+			return false // the server may copy the table, and then replaces invalid dates
 		}
 	}
 	return len(tables) > 0
+}
+
+// hasUniqueBlob reports whether a table has a key for which MariaDB copies it in any statement.
+func hasUniqueBlob(t *oracle.Table) bool {
+	return slices.ContainsFunc(t.Columns, func(c sqlgen.Column) bool {
+		isUnique := func(ix sqlgen.Index) bool { return ix.Unique && slices.Contains(ix.Columns, c.Name) }
+		return (strings.HasSuffix(c.DataType, "text") || strings.HasSuffix(c.DataType, "blob")) && slices.ContainsFunc(t.Indexes, isUnique)
+	})
 }
