@@ -11,7 +11,6 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/conditions"
-	"cdcd/connector/internal/detect"
 	"cdcd/connector/internal/plan"
 	"cdcd/connector/property"
 	"cdcd/event"
@@ -149,7 +148,7 @@ func TestSeal_KeepsOrReportsSnapshots(t *testing.T) {
 // A reset to "last" resumes from raft's copy, so that copy needs the conditions too.
 func TestOnCommit_SealsConditionsOfTransactionalSink(t *testing.T) {
 	store := &keylessStore{storeAtLevel: storeAtLevel{NewMemory(event.State{}), offsets.Newest}}
-	out := &output{store: store, guarantee: plan.Atomic, causes: detect.New(t.Context(), detect.Config{})}
+	out := &output{store: store, guarantee: plan.Atomic}
 	out.sealer = conditions.Sealer{Logger: zap.NewNop(), Finalized: out.isFinalized}
 	testRunner(parsed(t), Deps{}).onCommit(out, event.State{N: 1, Signals: &event.Signals{Tables: []*event.Incremental{{Filter: "id > 1"}}}})
 	if !store.state.Signals.HasSealedConditions() {

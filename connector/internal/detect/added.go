@@ -104,7 +104,7 @@ func (s *Start) EditUnknown() {
 	s.marks.Put(mark.After(s.State, mark.Output{}, mark.Skipped, cause))
 }
 
-// LoseConfig leaves all outputs unverified, because the start cannot tell whether an edit has added or moved tables.
+// LoseConfig leaves all outputs unverified, because the start cannot determine whether an edit has added or moved tables.
 func (s *Start) LoseConfig() {
 	const cause = "cluster.secret has changed, so the table lists or topic names cannot be compared with the previous ones"
 	s.marks.Put(mark.After(s.State, mark.Output{}, mark.Unverified, cause))

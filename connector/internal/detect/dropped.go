@@ -46,7 +46,11 @@ func (o *Observer) noteRemoved(marks []mark.Mark, r removal) {
 }
 
 // Durable reports that the records up to a version of the schema history are durable. It does not block.
+// It accepts a nil Observer, because a sink may report a state while it opens.
 func (o *Observer) Durable(v schema.Version) {
+	if o == nil {
+		return
+	}
 	o.removals.mu.Lock()
 	defer o.removals.mu.Unlock()
 	o.removals.durable = max(o.removals.durable, v)

@@ -140,7 +140,7 @@ func (c *keyChecker) store(o mark.Output, f note.Formats) {
 }
 
 // digest begins with the result of [routing.Digest], which release 0.4 stores. It needs no key, because
-// its input is what any consumer of the topic reads.
+// every consumer of the topic can read its input.
 func digest(parts ...string) string {
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
 	return hex.EncodeToString(sum[:])

@@ -65,7 +65,7 @@ func (s *statement) describeOperation(id schema.ID) string {
 	return "DDL"
 }
 
-// examine returns what the statement provably leaves unchanged in an output.
+// examine returns the part of an output that the statement provably leaves unchanged.
 func (s *statement) examine(o mark.Output) kept {
 	id := o.Table
 	_, existed := s.before[id]
