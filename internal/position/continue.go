@@ -45,8 +45,8 @@ type Verdict struct {
 	// omits those that a MariaDB server may have from a backup, which only a dump can disprove.
 	Unlogged, Missing Set
 	Diverged          bool // other MariaDB servers have used the sequence numbers of all missing GTIDs
-	// Forked means that the server has only part of the position's history, and has continued it under
-	// an identity that the position does not know.
+	// Forked means that the server has only part of the position's history, and has continued it with
+	// transactions of its own.
 	Forked bool
 	// Committing means that MySQL has logged the missing transactions, but not committed them yet.
 	Committing bool
@@ -115,8 +115,12 @@ func (v *Verdict) findMissing(n Need, s *Facts, read, seen Set) {
 		backup := Point{Before: s.Applied.Without(s.Logged).Union(s.Oldest.Before)}
 		v.Missing = v.Missing.Union(backup.unread(required, bySequence))
 	}
-	hasNewIdentity := s.Own(read).Empty() && !s.Own(s.Logged).Without(n.Harmless).Empty()
-	v.Forked = !v.Missing.Empty() && hasNewIdentity && !s.Logged.Select(read.hasSource).Empty()
+	common := read
+	if !s.Own(read).Empty() { // the source of a replica lacks all of its errant transactions, and has lost none
+		common = v.Missing
+	}
+	hasContinued := !s.Own(s.Logged).Without(read).Without(seen).Without(n.Harmless).Empty()
+	v.Forked = !v.Missing.Empty() && hasContinued && !s.Logged.Select(common.hasSource).Empty()
 	v.Diverged = !v.Missing.Empty() && s.End.unread(v.Missing, func(last, g gtid.MariaDB) bool { return last.Seq >= g.Seq }).Empty()
 }
 

@@ -169,6 +169,8 @@ func TestContinue_Forked(t *testing.T) {
 	}{
 		{"written copy", "A:1-9", "A:1-7,B:1", true},
 		{"written MariaDB copy", "0-1-9", "0-1-6,0-2-7", true},
+		{"written former primary", "B:1-5,A:1-9", "B:1-6,A:1-7", true},
+		{"lagging former primary", "B:1-5,A:1-9", "B:1-5,A:1-7", false},
 		{"idle copy", "A:1-9", "A:1-7", false},
 		{"complete copy", "A:1-9", "A:1-9,B:1", false},
 		{"unrelated server", "A:1-9", "B:1-3", false},

@@ -12,7 +12,7 @@ const (
 	None         Kind = iota
 	Uncompared        // nothing confirms that the server's history is the one that was read
 	Behind            // the server lacks transactions of another server
-	Forked            // like Behind, and it has continued their common history under a new identity
+	Forked            // like Behind, and it has continued their common history with its own transactions
 	Renumbered        // like Behind, and other MariaDB servers have used the missing sequence numbers
 	Reset             // the server lacks its own transactions, or those that were read from it
 	Replaced          // it has other transactions under the position's GTIDs or offset
