@@ -31,7 +31,7 @@ type Role struct {
 	ReadOnly    bool
 
 	Listed     bool // it is one of a list of servers
-	LastResort bool // no server of that list is a candidate
+	LastResort bool // every server of that list has answered, and none is a candidate
 }
 
 // Action is the connector's next step.

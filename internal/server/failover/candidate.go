@@ -20,12 +20,19 @@ import (
 
 // missingError means that a server lacks published transactions.
 type missingError struct {
-	gtids    position.Set
-	decision loss.Decision // applies if no server is a candidate
+	gtids position.Set
+	kind  loss.Kind
+	role  loss.Role
+}
+
+// decide returns the consequences if no server is a candidate.
+func (e missingError) decide(allAnswered bool) loss.Decision {
+	e.role.Listed, e.role.LastResort = true, allAnswered
+	return loss.Decide(e.kind, e.role)
 }
 
 func (e missingError) Error() string {
-	if e.decision.Action == loss.Stop {
+	if e.decide(true).Action == loss.Stop {
 		return fmt.Sprintf("missing GTIDs %s (if this server is the new primary, %s)", e.gtids, server.RestoreAdvice)
 	}
 	return "missing GTIDs " + e.gtids.String()
@@ -103,8 +110,7 @@ func (s *Selector) checkPosition(ctx context.Context, found *server.Server, publ
 	if found.IsReplica() {
 		found.Errant = found.Own(found.End.Before).Without(v.Start).Without(need.Harmless)
 	}
-	kind, role := loss.Behind, found.Role()
-	role.Listed, role.LastResort = true, true
+	kind := loss.Behind
 	// Galera nodes may share a server_id.
 	if own := found.Own(earlier.Missing.Select(need.Required)); !found.Lacks(own).Empty() && !found.Info.Galera {
 		kind = loss.Reset
@@ -113,7 +119,7 @@ func (s *Selector) checkPosition(ctx context.Context, found *server.Server, publ
 	}
 	switch missing := earlier.Unlogged.Select(need.Required); {
 	case !missing.Empty():
-		return missingError{missing, loss.Decide(kind, role)}
+		return missingError{missing, kind, found.Role()}
 	case v.Lost.Empty():
 		return nil
 	case s.Archive != nil:

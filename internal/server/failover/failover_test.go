@@ -67,6 +67,9 @@ func (p *pair) refuses(s *Selector, state event.State, reason string) {
 	if !errors.Is(err, ErrNoCandidate) || errors.Is(err, binlog.ErrPurged) || !strings.Contains(err.Error(), reason) {
 		p.t.Errorf("got %v, want %q", err, reason)
 	}
+	if s.allAnswered {
+		p.t.Error("the unreachable primary counts as inspected")
+	}
 }
 
 // isBehind reports whether a connector on entry i finds a candidate that is ahead.
