@@ -75,6 +75,9 @@ var (
 	// FormerPosition holds the position that a reset has discarded. The next start checks that its server
 	// has reached it.
 	FormerPosition = newNote(Rule{Prefix: "former-position", Role: Evidence, Ends: Explicit, IfLost: MarksSource}, asJSON[event.Position]())
+	// Uncompared holds the GTIDs of the last position whose history could not be compared. They leave the
+	// outputs unverified only once. It needs level 5.
+	Uncompared = newNote(Rule{Prefix: "uncompared", Role: State, Ends: Explicit, IfLost: Harmless}, asText())
 	// RestoredBackup means that a reset to the position in Kafka has discarded table versions or edits. The
 	// next start adds the state topic's marks, which such an edit may have removed. Dismissed ones return too.
 	RestoredBackup = newNote(Rule{Prefix: "restored-backup", Role: Evidence, Ends: Explicit, IfLost: MarksSource}, asFlag("1"))
@@ -129,7 +132,7 @@ var rules = []*Rule{
 	CascadeBacklog.rule, CascadeHorizon.rule, CascadeUnchecked.rule, CascadeKeys.rule,
 	FormerColumns.rule, Shadow.rule,
 	KeyFormat.rule, KeyDamaged.rule, PreviousConfig.rule, HidingRules.rule,
-	Damaged.rule, Expired.rule, Placeholders.rule, UsedTopics.rule, FormerPosition.rule, RestoredBackup.rule, SchemaCheckpoints.rule,
+	Damaged.rule, Expired.rule, Placeholders.rule, UsedTopics.rule, FormerPosition.rule, Uncompared.rule, RestoredBackup.rule, SchemaCheckpoints.rule,
 	Unproven.rule, Omitted.rule, Moved.rule, Rekeyed.rule, HistoryStart.rule, Forgotten.rule,
 	Verification.rule, LastVerified.rule, ScheduleStart.rule, SharingWatched.rule, TopicWriter.rule, SnapshotOmits.rule,
 }

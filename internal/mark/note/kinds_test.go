@@ -81,6 +81,7 @@ func listSamples() []sample {
 		pin(note.Placeholders.Of(output), true, `/placeholders/"d""t"""`, "1"),
 		pin(note.UsedTopics, true, "/used-topics", "due"),
 		pin(note.FormerPosition, position, "/former-position", storedPosition),
+		pin(note.Uncompared, "0-1-9", "/uncompared", "0-1-9"),
 		pin(note.RestoredBackup, true, "/restored-backup", "1"),
 		pin(note.SchemaCheckpoints, note.Checkpoints{Expired: 1, Checkpoints: []note.Checkpoint{{2, position}}}, "/schema-checkpoints",
 			`{"expired":1,"checkpoints":[{"version":2,"position":`+storedPosition+`}]}`),
@@ -146,7 +147,7 @@ func TestKinds(t *testing.T) {
 func checkCorruption(t *testing.T, s sample) {
 	t.Helper()
 	// Any value sets a flag, and only the package that uses a string can validate it.
-	acceptsAnyValue := []string{"cascade-unchecked", "key-damaged", "damaged", "placeholders", "used-topics", "restored-backup", "previous-config", "hiding-rules", "snapshot-omits"}
+	acceptsAnyValue := []string{"cascade-unchecked", "key-damaged", "damaged", "placeholders", "used-topics", "restored-backup", "previous-config", "hiding-rules", "snapshot-omits", "uncompared"}
 	for _, value := range []string{s.value, "\x00", "null", s.value + "]"} {
 		r := newRecorder(s, value)
 		r.EvictUnreadable()
