@@ -70,8 +70,8 @@ func (r *runner) connect(ctx context.Context, cfg *config.Config, db *database) 
 var errUnloggedWrites = errors.New("the server of the stored position accepts writes without logging them; enable its binlog, restart the connector and run cdcd verify NAME --repair")
 
 // checkUnloggedWrites returns errUnloggedWrites if the server of the stored position runs without a
-// binlog. An Aurora reader is exempt: it has no binlog either, but cannot change any data. For another
-// server, it only adds advice to the findings, because the address may be briefly wrong.
+// binlog. An Aurora reader is exempt: it has no binlog either, but cannot change any data. Another
+// server may be behind the address only briefly, so it gets advice instead, and only if it is writable.
 func (r *runner) checkUnloggedWrites(ctx context.Context, db *database, findings error) error {
 	if db.info.LogBin {
 		return nil
@@ -84,8 +84,15 @@ func (r *runner) checkUnloggedWrites(ctx context.Context, db *database, findings
 	if err != nil || len(rows) > 0 {
 		return err
 	}
-	r.markAll(ctx, mark.Unverified, "the server has accepted writes without logging them", stored.State)
-	if stored.State.Position.Server != db.info.ServerID {
+	isOther := stored.State.Position.Server != db.info.ServerID
+	if isOther { // the position's own server may apply replicated changes while it is read-only
+		rows, err = db.srv.Query(ctx, "SHOW GLOBAL VARIABLES LIKE 'read_only'")
+		if err != nil || len(rows) > 0 && rows[0][1].String != "OFF" {
+			return err
+		}
+	}
+	r.markAll(ctx, mark.Unverified, "the server may have accepted writes without logging them", stored.State)
+	if isOther {
 		return failover.SettingsError{Err: fmt.Errorf("%w. If this server has replaced the source, its writes are not logged, so run cdcd verify NAME --repair afterwards", findings)}
 	}
 	return fmt.Errorf("%w: %w", errUnloggedWrites, findings)

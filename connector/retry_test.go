@@ -78,6 +78,14 @@ func TestRun_ServerWithoutBinlog(t *testing.T) {
 				t.Errorf("got %v and %q, want a retry that mentions the writes", err, l.logged(retryMessage))
 			}
 
+			server.Exec(t, "SET GLOBAL read_only=ON")
+			replica := newLive()
+			replica.store, replica.failure = l.store, &err
+			replica.run(t, cfg, 2, retryMessage, nil)
+			if logs := fmt.Sprint(replica.logs.All()); err != nil || strings.Contains(logs, "are unverified") || strings.Contains(logs, "its writes") {
+				t.Errorf("got %v and %s, want a plain retry for a read-only server", err, logs)
+			}
+
 			l.store = newLive().store
 			if l.run(t, cfg, 2, retryMessage, nil); !strings.HasPrefix(fmt.Sprint(err), "the binlog is off") {
 				t.Errorf("got %v, want the first start to fail", err)
