@@ -132,7 +132,7 @@ func (s *Server) Role() loss.Role {
 	r := &s.Replication
 	return loss.Role{
 		Replica: s.IsReplica() || !r.ReplicationChecked, Replicating: slices.ContainsFunc(r.Channels, monitor.Channel.Running),
-		Member: s.Info.Galera || r.Member != nil, ReadOnly: r.ReadOnly,
+		Member: s.Info.Galera || r.HasGroup, ReadOnly: r.ReadOnly,
 	}
 }
 

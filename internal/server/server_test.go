@@ -70,3 +70,9 @@ func TestWatch_IsErrant(t *testing.T) {
 		}
 	}
 }
+
+func TestRole_MemberWithoutPrivilege(t *testing.T) {
+	if s := (Server{Replication: monitor.Status{HasGroup: true}}); !s.Role().Member {
+		t.Error("a server whose group state is unreadable is not a member")
+	}
+}

@@ -47,6 +47,7 @@ func (c *checker) checkMember(ctx context.Context) error {
 		}
 		c.status.Member, fix = parseGaleraNode(rows), "reconnect the node to the cluster's primary component; its error log shows the cause"
 	case c.usesGroupReplication():
+		c.status.HasGroup = true
 		queue := "NULL"
 		if c.info.Release.AtLeast(8, 0, 2) {
 			queue = "s.COUNT_TRANSACTIONS_REMOTE_IN_APPLIER_QUEUE"

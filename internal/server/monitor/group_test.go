@@ -76,6 +76,9 @@ func TestGroupReplication_NeverJoined(t *testing.T) {
 	if !s.ReplicationChecked {
 		t.Error("the missing privilege rules out the server as a candidate")
 	}
+	if !s.HasGroup {
+		t.Error("the missing privilege hides the group")
+	}
 	server.Exec(t, s.Problems[0].Fix)
 	f.expect(offline)
 }

@@ -36,6 +36,7 @@ type Status struct {
 	Channels       []Channel
 	Member         *Member   // nil unless the server is known to be in a group
 	Standbys       *Standbys // nil unless the connector has checked its list of servers
+	HasGroup       bool      // Group Replication is configured; unlike Member, this needs no privilege
 	ReadOnly       bool
 	FilteredTables int
 	FilteredNames  string // the first few filtered tables
