@@ -1,6 +1,7 @@
 package binlog
 
 import (
+	"context"
 	"errors"
 	"slices"
 
@@ -59,4 +60,12 @@ func MissingMariaDB(read, end string) (string, error) {
 // Deprecated: use [GTIDsAfterFailover].
 func Elsewhere(flavor event.Flavor, set, executed, purged event.GTIDSet, included func(source string) bool) (event.GTIDSet, error) {
 	return GTIDsAfterFailover(flavor, set, executed, purged, included)
+}
+
+// VerifyFingerprint returns an [ErrPurged] if the transactions before p were replaced since p was read.
+//
+// Deprecated: use [CompareHistory], which also reports whether the server had anything to compare.
+func VerifyFingerprint(ctx context.Context, cfg Config, p event.Position) error {
+	_, err := CompareHistory(ctx, cfg, p)
+	return err
 }

@@ -145,14 +145,8 @@ func compareFileSize(ctx context.Context, query queryFunc, file string, size uin
 	return offsetValid, nil
 }
 
-// VerifyFingerprint returns an [ErrPurged] if the transactions before p were replaced since p was read.
-// [Open] does so for its start position.
-func VerifyFingerprint(ctx context.Context, cfg Config, p event.Position) error {
-	_, err := CompareHistory(ctx, cfg, p)
-	return err
-}
-
-// CompareHistory is like [VerifyFingerprint], but also reports whether the server had anything to compare.
+// CompareHistory returns an [ErrPurged] if the transactions before p were replaced since p was read, as [Open]
+// does for its start position. It also reports whether the server had anything to compare.
 func CompareHistory(ctx context.Context, cfg Config, p event.Position) (compared bool, _ error) {
 	_, err := verifyFingerprint(ctx, cfg.withDefaults(), p)
 	switch {

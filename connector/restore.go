@@ -22,45 +22,53 @@ import (
 
 // The checks of a position report a [loss.Kind], and [loss.Decide] chooses the consequences.
 
-// errDiverged accompanies the [binlog.ErrPurged] of a failover or a restored copy that has lost transactions.
-var errDiverged = errors.New("it has continued without")
-
-// classifyLoss returns the loss that the error of a session proves.
-func classifyLoss(err error) loss.Kind {
-	switch {
-	case errors.Is(err, binlog.ErrReplaced):
-		return loss.Replaced
-	case errors.Is(err, source.ErrReset):
-		return loss.Reset
-	case errors.Is(err, errDiverged): // rejectDiverged has excluded the roles that wait
-		return loss.Renumbered
-	}
-	return loss.None
+// divergedError is the [binlog.ErrPurged] of a failover or a restored copy that has lost transactions.
+type divergedError struct {
+	missing position.Set
+	kind    loss.Kind
+	role    loss.Role
 }
+
+func (e divergedError) Error() string {
+	return fmt.Sprintf("%v: it has continued without %s, which was read from the previous server; %s", binlog.ErrPurged, e.missing, server.RestoreAdvice)
+}
+
+func (divergedError) Unwrap() error { return binlog.ErrPurged }
 
 // decideLoss applies [loss.Decide] to the error of a session.
 func (r *runner) decideLoss(err error) loss.Decision {
-	return loss.Decide(classifyLoss(err), r.selector.Role())
+	kind, role := loss.None, r.selector.Role()
+	switch diverged, ok := errors.AsType[divergedError](err); {
+	case errors.Is(err, binlog.ErrReplaced):
+		kind = loss.Replaced
+	case errors.Is(err, source.ErrReset):
+		kind = loss.Reset
+	case ok:
+		diverged.role.Listed = role.Listed
+		kind, role = diverged.kind, diverged.role
+	}
+	return loss.Decide(kind, role)
 }
 
 // rejectDiverged replaces an ErrLagging if the server will never receive the missing transactions.
 func (t *translator) rejectDiverged(ctx context.Context, srv *source.Server, info source.ServerInfo, v position.Verdict, err error) error {
-	if !errors.Is(err, source.ErrLagging) || (!v.Diverged && !v.Forked) {
+	kind := loss.Classify(v)
+	if !errors.Is(err, source.ErrLagging) || kind == loss.Behind {
 		return err
 	}
 	found := server.Server{Info: info, Replication: *monitor.CheckReplication(ctx, srv, info, &monitor.Config{Source: t.cfg.Source(), Filter: t.cfg.Filter})}
-	kind, role := loss.Forked, found.Role()
-	if v.Diverged { // a dump would also fail with an ErrPurged
+	role := found.Role()
+	if kind == loss.Renumbered { // a dump would also fail with an ErrPurged
 		replicates, queryErr := server.IsReplicating(ctx, srv, info) // it needs no privilege
 		if queryErr != nil {
 			return errors.Join(err, queryErr)
 		}
-		kind, role.Replicating = loss.Renumbered, replicates
+		role.Replicating = replicates
 	}
 	switch {
 	case loss.Decide(kind, role).Action != loss.Wait:
-		return fmt.Errorf("%w: %w %s, which was read from the previous server; %s", binlog.ErrPurged, errDiverged, v.Missing, server.RestoreAdvice)
-	case v.Diverged && !role.Member:
+		return divergedError{v.Missing, kind, role}
+	case kind == loss.Renumbered && !role.Member:
 		return fmt.Errorf("%w. If this server was promoted, run STOP ALL SLAVES on it, because it has reused the sequence numbers of the missing transactions", err)
 	}
 	return err

@@ -8,6 +8,7 @@ import (
 	"cdcd/internal/mark"
 	"cdcd/internal/mark/note"
 	"cdcd/internal/position"
+	"cdcd/internal/position/loss"
 	"cdcd/schema"
 )
 
@@ -57,7 +58,7 @@ func (r Reset) Marks() (marks []mark.Mark) {
 		add(mark.Output{}, mark.Skipped, "the position was moved past changes that were not published")
 	}
 	if r.LacksPosition {
-		add(mark.Output{}, mark.Source, LostTransactions)
+		add(mark.Output{}, loss.Abandoned.Mark(), LostTransactions)
 	}
 	if next.Position.IsZero() { // the mark of all outputs also covers their snapshots
 		return marks

@@ -2,7 +2,10 @@
 // published. The checks only report a [Kind]; [Decide] chooses the mark and the connector's next step.
 package loss
 
-import "cdcd/internal/mark"
+import (
+	"cdcd/internal/mark"
+	"cdcd/internal/position"
+)
 
 // Kind is the result of comparing a stored position with a server.
 type Kind uint8
@@ -19,6 +22,17 @@ const (
 	Contradicted      // like Uncompared, and it has another definition of a table
 	Abandoned         // the connector or the operator discards a position that the server lacks
 )
+
+// Classify returns the loss of a server that lacks transactions of another one.
+func Classify(v position.Verdict) Kind {
+	switch {
+	case v.Diverged:
+		return Renumbered
+	case v.Forked:
+		return Forked
+	}
+	return Behind
+}
 
 // Mark returns the mark that [Decide] chooses for a single primary.
 func (k Kind) Mark() mark.Reason { return Decide(k, Role{}).Mark }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"cdcd/internal/mark"
+	"cdcd/internal/position"
 )
 
 func TestDecide(t *testing.T) {
@@ -40,6 +41,14 @@ func TestDecide(t *testing.T) {
 	} {
 		if got := Decide(tt.kind, tt.role); got != tt.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, tt.want)
+		}
+	}
+}
+
+func TestClassify(t *testing.T) {
+	for want, v := range map[Kind]position.Verdict{Behind: {}, Forked: {Forked: true}, Renumbered: {Forked: true, Diverged: true}} {
+		if got := Classify(v); got != want {
+			t.Errorf("got %d, want %d", got, want)
 		}
 	}
 }

@@ -110,12 +110,10 @@ func (s *Selector) checkPosition(ctx context.Context, found *server.Server, publ
 	if found.IsReplica() {
 		found.Errant = found.Own(found.End.Before).Without(v.Start).Without(need.Harmless)
 	}
-	kind := loss.Behind
+	kind := loss.Classify(earlier)
 	// Galera nodes may share a server_id.
 	if own := found.Own(earlier.Missing.Select(need.Required)); !found.Lacks(own).Empty() && !found.Info.Galera {
 		kind = loss.Reset
-	} else if earlier.Forked {
-		kind = loss.Forked
 	}
 	switch missing := earlier.Unlogged.Select(need.Required); {
 	case !missing.Empty():
