@@ -50,14 +50,14 @@ func (r *runner) decideLoss(err error) loss.Decision {
 	return loss.Decide(kind, role)
 }
 
-// rejectDiverged replaces an ErrLagging if the server will never receive the missing transactions.
+// rejectDiverged replaces an ErrLagging if the server will never receive the missing transactions. It adds
+// advice if the server is not receiving any.
 func (t *translator) rejectDiverged(ctx context.Context, srv *source.Server, info source.ServerInfo, v position.Verdict, err error) error {
-	kind := loss.Classify(v)
-	if !errors.Is(err, source.ErrLagging) || kind == loss.Behind {
+	if !errors.Is(err, source.ErrLagging) {
 		return err
 	}
 	found := server.Server{Info: info, Replication: *monitor.CheckReplication(ctx, srv, info, &monitor.Config{Source: t.cfg.Source(), Filter: t.cfg.Filter})}
-	role := found.Role()
+	kind, role := loss.Classify(v), found.Role()
 	if kind == loss.Renumbered { // a dump would also fail with an ErrPurged
 		replicates, queryErr := server.IsReplicating(ctx, srv, info) // it needs no privilege
 		if queryErr != nil {
@@ -70,6 +70,8 @@ func (t *translator) rejectDiverged(ctx context.Context, srv *source.Server, inf
 		return divergedError{v.Missing, kind, role}
 	case kind == loss.Renumbered && !role.Member:
 		return fmt.Errorf("%w. If this server was promoted, run STOP ALL SLAVES on it, because it has reused the sequence numbers of the missing transactions", err)
+	case !role.Receives():
+		return fmt.Errorf("%w. If this server is the new primary and will never receive them, %s", err, server.RestoreAdvice)
 	}
 	return err
 }

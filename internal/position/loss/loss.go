@@ -48,6 +48,9 @@ type Role struct {
 	LastResort bool // every server of that list has answered, and none is a candidate
 }
 
+// Receives reports whether the server gets the transactions of others without an operator's help.
+func (r Role) Receives() bool { return r.Replicating || r.Member }
+
 // Action is the connector's next step.
 type Action uint8
 
@@ -87,7 +90,7 @@ func Decide(kind Kind, r Role) Decision {
 		}
 		return unproven
 	case Renumbered:
-		if r.Replicating || r.Member {
+		if r.Receives() {
 			return waits
 		}
 		return unproven

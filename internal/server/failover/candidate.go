@@ -32,7 +32,7 @@ func (e missingError) decide(allAnswered bool) loss.Decision {
 }
 
 func (e missingError) Error() string {
-	if e.decide(true).Action == loss.Stop {
+	if !e.role.Receives() {
 		return fmt.Sprintf("missing GTIDs %s (if this server is the new primary, %s)", e.gtids, server.RestoreAdvice)
 	}
 	return "missing GTIDs " + e.gtids.String()

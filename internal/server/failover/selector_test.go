@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"strings"
 	"testing"
 
 	"cdcd/internal/mark"
@@ -16,6 +17,14 @@ func TestFindMark_ForkNeedsEveryServer(t *testing.T) {
 		s := Selector{Problems: []error{missingError{kind: tt.kind}}, allAnswered: tt.allAnswered}
 		if got := s.FindMark(); got != tt.want {
 			t.Errorf("%+v: got %q", tt, got)
+		}
+	}
+}
+
+func TestMissingError_Advice(t *testing.T) {
+	for role, want := range map[loss.Role]bool{{}: true, {Replica: true}: true, {Replica: true, Replicating: true}: false, {Member: true}: false} {
+		if err := (missingError{kind: loss.Behind, role: role}); strings.Contains(err.Error(), "--to now") != want {
+			t.Errorf("%+v: got %v", role, err)
 		}
 	}
 }
