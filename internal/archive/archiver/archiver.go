@@ -108,7 +108,7 @@ type Archiver struct {
 	avoided      source.Endpoint // the server that could not send its binlog
 	skipToNeeded bool            // the transaction after the head does not fit, and is not needed
 
-	archived sync.Map // its keys are the endpoints of earlier chains, until one omits captured tables
+	archived sync.Map // the results of hasArchived, by endpoint
 
 	listed chan listedStore // passes the result of a listing to watchStores
 

@@ -60,10 +60,10 @@ func (a *Archiver) reportUnlogged(ctx context.Context, e source.Endpoint, err er
 	if !errors.Is(err, server.ErrUnlogged) {
 		return
 	}
-	if _, used := a.archived.Load(e); used && a.cfg.MarkUnverified != nil {
+	if a.cfg.MarkUnverified != nil && a.hasArchived(ctx, e, err) {
 		markErr := a.cfg.MarkUnverified(ctx, "the binlog archive has segments from a server that now omits captured tables")
 		if markErr == nil { // otherwise the next inspection repeats it
-			a.archived.Delete(e)
+			a.archived.Store(e, false)
 		}
 		err = errors.Join(err, markErr)
 	}
@@ -71,6 +71,35 @@ func (a *Archiver) reportUnlogged(ctx context.Context, e source.Endpoint, err er
 		a.log.Warn("the archiver cannot use a server that omits captured tables; any earlier segments from it may lack changes", zap.Error(err))
 	}
 }
+
+// hasArchived reports whether the server that err rejects has an unreported chain. Only the archive's head
+// reveals that of an earlier owner.
+func (a *Archiver) hasArchived(ctx context.Context, e source.Endpoint, err error) bool {
+	if used, ok := a.archived.Load(e); ok {
+		return used == true
+	}
+	rejected, ok := errors.AsType[rejectedError](err)
+	if !ok {
+		return false
+	}
+	catalog, err := a.archive.List(ctx)
+	if err != nil { // no chain starts either, so the next attempt finds the same head
+		return false
+	}
+	head, ok := catalog.Head()
+	used := ok && head.End.Server == rejected.id && head.Instance == rejected.instance
+	a.archived.Store(e, used)
+	return used
+}
+
+// rejectedError identifies a server that was inspected, but is not usable.
+type rejectedError struct {
+	error
+
+	id, instance string
+}
+
+func (e rejectedError) Unwrap() error { return e.error }
 
 // close may be called more than once.
 func (all servers) close() {
@@ -98,6 +127,9 @@ func dialServer(ctx context.Context, cfg *Config, e source.Endpoint, scope posit
 	}
 	s, err := cfg.examine(ctx, conn, e, scope)
 	if err != nil {
+		if s != nil {
+			err = rejectedError{err, s.ID, s.Info.Instance}
+		}
 		_ = conn.Quit()
 		return nil, fmt.Errorf("server %s: %w", e, err)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -132,4 +133,23 @@ func TestReportUnlogged_MarksOncePerUse(t *testing.T) {
 	if calls != 2 {
 		t.Errorf("got %d calls, want a failed one and its retry", calls)
 	}
+}
+
+func TestArchiver_FilterAddedBetweenOwners(t *testing.T) {
+	f := newFixture(t, mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own(), mysqltest.Flags("--log-slave-updates")))
+	f.configure(map[string]string{"database.hostname": f.server.Addr() + ",localhost:" + strconv.Itoa(f.server.Port)})
+	var marks atomic.Int32
+	f.cfg.MarkUnverified = func(context.Context, string) error {
+		marks.Add(1)
+		return nil
+	}
+	f.store(f.end())
+	f.start()
+	f.insert("a", "row")
+	f.awaitEnd()
+	f.stop()
+	f.server.Exec(t, fmt.Sprintf("CHANGE MASTER TO MASTER_HOST = '%s', MASTER_PORT = %d", f.server.Host, f.server.Port), // never started
+		"SET GLOBAL replicate_ignore_table = 'shop.a'")
+	f.start()
+	wait.Until(t, "the outputs are unverified", func() bool { return marks.Load() > 0 })
 }
