@@ -422,6 +422,18 @@ func testRestoredPrimary(t *testing.T, l *live) {
 		r.rebuild(3, other, newRow(4), newRow(5))
 		r.expectStop(cfg, "archive")
 	})
+	f("an excluded transaction only in the archive", true, func() {
+		mysqlOnly()
+		cfg := r.archived(oldRow(2), replayed{source: 1, seq: 1, time: 9, sql: oldRow(9).sql})
+		cfg.Fallback.Required = func(source string) bool { return source == primaryUUID }
+		r.rebuild(0)
+		r.session(r.t, fmt.Sprintf("SET GLOBAL gtid_purged='%s:1-2,%s01:2'", primaryUUID, secondUUID[:34]))
+		ctx, cancel := context.WithTimeout(r.t.Context(), 10*time.Second)
+		defer cancel()
+		if _, err := SurveyFrom(ctx, cfg, r.position(r.t), func(*Group) error { return nil }); !errors.Is(err, ErrPurged) {
+			r.t.Errorf("got %v, want ErrPurged", err)
+		}
+	})
 	f("within the archive", false, func() {
 		for _, row := range []func(int) replayed{oldRow, newRow} {
 			cfg := r.archived(oldRow(2), oldRow(3), oldRow(4))

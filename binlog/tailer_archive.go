@@ -57,6 +57,8 @@ type detour struct {
 	adapted  bool   // skipExcluded has changed the position
 	entered  bool   // a chain was opened successfully
 
+	rejected position.Set // the GTIDs that began the detour
+
 	checkedSeams []string // see checkSeams
 	uncompared   bool     // one of them had nothing to compare
 
@@ -85,8 +87,22 @@ func (t *Tailer) beginDetour(err error) bool {
 	if t.abandoned != nil {
 		t.cfg.Fallback.Stored = t.abandoned.at
 	}
-	t.detour, t.abandoned = &detour{rejection: err}, nil
+	t.detour, t.abandoned = &detour{rejection: err, rejected: t.readGTIDs()}, nil
 	return true
+}
+
+// readGTIDs returns the GTIDs of t.last. chooseSource reports a malformed set.
+func (t *Tailer) readGTIDs() position.Set {
+	at := t.last
+	at.Flavor = t.cfg.Flavor
+	read, _ := position.Parse(at)
+	return read.Before
+}
+
+// isStillRejected reports whether the archive has added only transactions that the server lacks. A dump omits them.
+func (t *Tailer) isStillRejected() bool {
+	added := t.readGTIDs().Without(t.detour.rejected)
+	return !added.Empty() && added.Without(t.detour.server.Lacks(added)).Empty()
 }
 
 // openSource opens the dump or the chain that continues t.last.
@@ -148,11 +164,13 @@ func (t *Tailer) chooseSource(ctx context.Context) (again bool, err error) {
 	case errors.Is(err, archive.ErrNotArchived) && d.awaitsUpload(t.cfg.Fallback.Wait):
 		return true, err
 	}
-	if changed, err := t.skipExcluded(t.cfg.Sources); changed || err != nil {
+	// A return to the rejected GTIDs would read the same archived transactions forever.
+	isNew := func() bool { return t.readGTIDs().String() != d.rejected.String() }
+	if changed, err := t.skipExcluded(t.cfg.Sources); changed && isNew() || err != nil {
 		d.rejection, d.failure = nil, nil
 		return changed, err
 	}
-	if changed, err := t.skipErrant(ctx); changed || err != nil {
+	if changed, err := t.skipErrant(ctx); changed && isNew() || err != nil {
 		d.rejection, d.failure = nil, nil
 		return changed, err
 	}
@@ -466,6 +484,7 @@ func (t *Tailer) leaveChain(err error) error {
 	switch next, parseErr := neededFrom(t.last, t.xa); {
 	case parseErr != nil:
 		return parseErr
+	case next.String() != d.from.String() && t.isStillRejected():
 	case next.String() != d.from.String():
 		d.rejection, d.waitUntil = nil, time.Time{}
 	case d.lacking == nil && !Retryable(err):
