@@ -295,10 +295,15 @@ func (h *serverHistory) compare(ctx context.Context, txns ...witness.Txn) (_ []w
 			return nil, fmt.Errorf("find the last transactions in binlog file %s: %w", file.name, err)
 		}
 	}
-	if h.deleted != "" && slices.ContainsFunc(all, func(w witnessSearch) bool { return w.offset == 0 && h.cfg.isCompared(&w.want) }) {
+	if h.mayHide(all) {
 		h.cfg.Logger.Warn("the server lists a binlog file that it cannot open, so a restored primary may go undetected", zap.String("file", h.deleted))
 	}
 	return all, nil
+}
+
+// mayHide reports whether a deleted file may contain a witness that was not found.
+func (h *serverHistory) mayHide(results []witnessSearch) bool {
+	return h.deleted != "" && slices.ContainsFunc(results, func(w witnessSearch) bool { return !isFound(w) && h.cfg.isCompared(&w.want) })
 }
 
 // isCompared reports whether a witness has a GTID that gtid.source.* does not exclude.
@@ -316,7 +321,8 @@ var errUncompared = errors.New("the server's binlog has nothing to compare with 
 // witness of p. Otherwise it returns a fingerprint for p that needs no further search, if it can.
 //
 // It accepts a binlog that begins after such a GTID, as that of a newly built replica may, but returns
-// errUncompared if that applies to all. If the binlog has not reached one, the error is errWitnessPending.
+// errUncompared if that applies to all, or if a deleted file may have one. If the binlog has not reached one,
+// the error is errWitnessPending.
 func searchWitnesses(ctx context.Context, cfg Config, p event.Position) (string, error) {
 	f := witness.Parse(p.Fingerprint)
 	if p.GTIDs != nil && p.GTIDs.String() == "" { // nothing can have been undone
@@ -346,7 +352,7 @@ func searchWitnesses(ctx context.Context, cfg Config, p event.Position) (string,
 			f.Txns[i], f.Offset = found.logged, found.offset
 		}
 	}
-	if err == nil && !slices.ContainsFunc(results, isFound) {
+	if err == nil && (!slices.ContainsFunc(results, isFound) || h.mayHide(results)) {
 		err = errUncompared
 	}
 	if !f.Verified {

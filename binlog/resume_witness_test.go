@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -460,6 +461,28 @@ func testRestoredPrimary(t *testing.T, l *live) {
 		r.record(cfg.Archive, start)
 		r.rebuild(5, oldRow(6))
 		r.expectStop(cfg, "archive")
+	})
+	f("one of two witnesses is in a deleted file", true, func() {
+		other := replayed{source: 1, seq: 1, time: 9, sql: oldRow(9).sql}
+		cfg := r.read(oldRow(1), other, oldRow(2))
+		r.rebuild(0, oldRow(1), other)
+		first := r.position(r.t).File
+		r.session(r.t, "FLUSH BINARY LOGS")
+		r.log(oldRow(2))
+		db := r.DB(r.t)
+		defer db.Close()
+		var base string
+		if err := db.QueryRowContext(r.t.Context(), "SELECT @@log_bin_basename").Scan(&base); err != nil {
+			r.t.Fatal(err)
+		}
+		path := filepath.Join(filepath.Dir(base), first)
+		if err := os.Rename(path, path+".moved"); err != nil {
+			r.t.Fatal(err)
+		}
+		_, err := searchWitnesses(r.t.Context(), cfg.withDefaults(), cfg.Start)
+		if err := errors.Join(err, os.Rename(path+".moved", path)); !errors.Is(err, errUncompared) {
+			r.t.Errorf("got %v for %q, want errUncompared", err, cfg.Start.Fingerprint)
+		}
 	})
 	f("a deleted file is being read", false, func() {
 		mysqlOnly()
