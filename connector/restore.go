@@ -10,7 +10,6 @@ import (
 	"cdcd/connector/internal/detect"
 	"cdcd/event"
 	"cdcd/internal/mark"
-	"cdcd/internal/mark/note"
 	"cdcd/internal/position"
 	"cdcd/internal/position/loss"
 	"cdcd/internal/server"
@@ -113,21 +112,8 @@ func (t *checkedTracker) CheckUncompared(at event.Position) error {
 	if len(s.memory.contradicted) > 0 { // only a start can discard them
 		return temporaryError{fmt.Errorf("%w: %s", errDefinitionRead, s.memory.contradicted[0]), "schema"}
 	}
-	s.doubtHistory(at)
+	detect.DoubtHistory(s.marks, at, uncomparedCause)
 	return nil
-}
-
-// doubtHistory leaves the outputs unverified, once for a GTID set. An idle database gains no witness, so every
-// change of servers would otherwise repeat that.
-func (s *session) doubtHistory(at event.Position) {
-	canNote := at.GTIDs != nil && s.marks.HasLevel5()
-	if canNote && note.Uncompared.Get(s.marks) == at.GTIDs.String() {
-		return
-	}
-	s.marks.Add(mark.OfAll(loss.Uncompared.Mark()).At(at.String()), uncomparedCause)
-	if canNote {
-		note.Uncompared.Set(s.marks, at.GTIDs.String())
-	}
 }
 
 const contradictedCause = "the server has another definition of the table, as after a restore or DDL that the binlog lacks"

@@ -15,6 +15,19 @@ import (
 // LostTransactions is the cause of a [mark.Source] that a server's position reveals.
 const LostTransactions = "the server lacks transactions that were published, as after a restore or a failover"
 
+// DoubtHistory leaves all outputs unverified for a position that cannot be compared, once for its GTIDs. An idle
+// database gains no witness, so every change of servers would otherwise repeat that.
+func DoubtHistory(marks *mark.Recorder, at event.Position, cause string) {
+	canNote := at.GTIDs != nil && marks.HasLevel5()
+	if canNote && note.Uncompared.Get(marks) == at.GTIDs.String() {
+		return
+	}
+	marks.Add(mark.OfAll(loss.Uncompared.Mark()).At(at.String()), cause)
+	if canNote {
+		note.Uncompared.Set(marks, at.GTIDs.String())
+	}
+}
+
 // Reset describes an operator's change of the position.
 type Reset struct {
 	Last  event.State // the newest stored state
