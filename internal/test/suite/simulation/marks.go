@@ -47,7 +47,7 @@ func markRules() map[mark.Reason]markRule {
 		mark.Verify:   {0, []string{"poison", "lose-topic", "switch-kafka", "undo", "truncate", "alter-key", "stall", "renamed-column", "hiding-edited"}},
 		mark.Unverified: {0, append([]string{ // only damage that is declared with byDoubt may remain
 			"alter-key", "alter-values", "hidden-alter", "dropped-column", "renamed-column", "swap", "reloaded", "undo", markExpired, lateWrite, "lose-data-dir",
-			"purge", "expire", "reload-replica", "restore", "failover", "moved", unfingerprinted, // the history may be incomparable
+			"moved", unfingerprinted,
 		}, renames...)},
 	}
 }
@@ -75,7 +75,7 @@ func admissionOf(s settings, key mark.Key) damage {
 // onMark checks that a new mark has a cause, and records what it admits.
 func (o *observer) onMark(s settings, key mark.Key, cause string) {
 	o.trace.count("mark", string(key.Reason))
-	if !o.explainsMark(s, key) {
+	if !o.explainsMark(s, key) && !o.explainsUncompared(key, cause) {
 		o.trace.violate("mark without a cause", "%s of %s: %s", key.Reason, key.Output, cause)
 	}
 	admitted := admissionOf(s, key)
@@ -109,6 +109,12 @@ func (o *observer) explainsMark(s settings, key mark.Key) bool {
 		return (had("added", "moved", "purge", "expire") || o.trace.occurred("stop", exposedError)) && had("swap")
 	}
 	return false
+}
+
+// explainsUncompared reports whether a doubt is about a restore, and a server may have lost the evidence against one.
+func (o *observer) explainsUncompared(key mark.Key, cause string) bool {
+	purges := []string{"purge", "expire", "reload-replica", "restore", "failover"}
+	return key.Reason == mark.Unverified && strings.Contains(cause, "restore") && o.ledger.wasTouched(key.Output.Table.String(), purges)
 }
 
 // parseMarks returns the marks that a markedMessage or an unverifiedMessage names.
