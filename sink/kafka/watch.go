@@ -31,7 +31,6 @@ type watch struct {
 	txn *Transactional // nil without transactions
 	cfg mark.WatchConfig
 
-	began       time.Time
 	topics      map[string]*watchedTopic
 	unstored    map[*watchedTopic]time.Time // since when raft lacks a change of the topic's extents
 	active      bool                        // records were written, or a check has failed, since the last round
@@ -64,7 +63,7 @@ type watchedTopic struct {
 	writes  uint64 // counts the acknowledged batches
 	emptyAt int    // a new partition count at which the topic had no records, or 0
 
-	warned bool // this session has reported a doubted partition
+	warned bool // this session has reported a shared partition
 
 	missing     bool // at the last check
 	deniedSince time.Time
@@ -103,9 +102,7 @@ type evidence struct {
 	beforeGaps extent // the value of committed that raft must keep until then
 	tail       tail
 	inspected  int64 // the end offset of the last fetch of a gap
-	doubted    bool  // a gap was unreadable or had old records of an unknown producer
-
-	sharedFetches int // counts the fetches that had records of another running producer
+	shared     bool  // a gap was unreadable or had an unknown producer, so further gaps are ignored
 
 	manifest manifestEntry // the last commit of the earlier sessions, or the zero value
 	search   commitSearch
@@ -123,7 +120,7 @@ func (k *Kafka) attachWatch(cfg mark.WatchConfig, txn *Transactional) *watch {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.client.probeTopicIDs.Store(txn == nil)
-	k.watch = &watch{k: k, txn: txn, cfg: cfg, began: time.Now(), topics: map[string]*watchedTopic{}, unstored: map[*watchedTopic]time.Time{}, ownIDs: map[int64]bool{}}
+	k.watch = &watch{k: k, txn: txn, cfg: cfg, topics: map[string]*watchedTopic{}, unstored: map[*watchedTopic]time.Time{}, ownIDs: map[int64]bool{}}
 	return k.watch
 }
 

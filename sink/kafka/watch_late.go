@@ -20,11 +20,6 @@ import (
 const (
 	gapFetchBytes = 1<<20 + 4<<10 // holds a batch of the brokers' default maximum size
 	maxGaps       = 64            // per partition; further gaps extend the last one
-
-	// maxSharedFetches limits how much of a running producer's records a session reads in a partition.
-	maxSharedFetches = 8
-	// maxOvertaking is how much older than its predecessor a running producer's batch may be.
-	maxOvertaking = time.Second
 )
 
 // gap is a range of offsets that the session has not written.
@@ -33,7 +28,7 @@ type gap struct{ start, end int64 }
 // observeOffset records a gap if the partition has reached an offset after the last known record.
 func (w *watch) observeOffset(p *watchedPartition, offset int64) {
 	known := max(p.acknowledgedEnd(), p.inspected)
-	if w.txn != nil || p.ignoresGaps() || offset <= known {
+	if w.txn != nil || p.shared || offset <= known {
 		return
 	}
 	if !p.written {
@@ -50,10 +45,6 @@ func (w *watch) observeOffset(p *watchedPartition, offset int64) {
 	} else {
 		p.gaps = append(p.gaps, gap{known, offset})
 	}
-}
-
-func (p *watchedPartition) ignoresGaps() bool {
-	return p.doubted || p.sharedFetches >= maxSharedFetches
 }
 
 func (p *watchedPartition) hasGap() bool { return len(p.gaps) > 0 }
@@ -76,14 +67,11 @@ type tail struct {
 
 func (p *watchedPartition) isInTail(offset int64) bool { return !p.written || offset < p.firstOffset }
 
-func (h fetchedBatch) baseTime() int64 { return int64(binary.BigEndian.Uint64(h[offBaseTime:])) }
-
-// follow reports whether a batch is in order. It is not if another producer has written a newer one before it. The
-// batches of connectors that share a topic overtake each other, so an unknown producer gets a tolerance.
-func (t *tail) follow(h fetchedBatch, isEarlierSession bool) (ordered bool) {
-	sent := h.baseTime()
+// follow reports whether a batch is in order. It is not if another producer has written a newer one before it.
+func (t *tail) follow(h fetchedBatch) (ordered bool) {
+	sent := int64(binary.BigEndian.Uint64(h[offBaseTime:]))
 	if sent < t.time {
-		return h.producerID() == t.producer || (!isEarlierSession && t.time-sent <= maxOvertaking.Milliseconds())
+		return h.producerID() == t.producer
 	}
 	t.producer, t.time = h.producerID(), sent
 	return true
@@ -117,9 +105,9 @@ func (w *watch) readGaps(ctx context.Context) (fetched bool) {
 			p.tail.ignored = p.tail.ignored || err != nil || p.tail.fetches >= maxStartFetches
 		}
 		p.inspected = end
-		p.doubted = p.doubted || (!p.isInTail(r.gap) && err != nil)
-		p.gaps = slices.DeleteFunc(p.gaps, func(g gap) bool { return p.ignoresGaps() || g.end <= end || (p.tail.ignored && p.isInTail(g.start)) })
-		if p.doubted && !p.topic.warned {
+		p.shared = p.shared || (!p.isInTail(r.gap) && err != nil)
+		p.gaps = slices.DeleteFunc(p.gaps, func(g gap) bool { return p.shared || g.end <= end || (p.tail.ignored && p.isInTail(g.start)) })
+		if p.shared && !p.topic.warned {
 			p.topic.warned = true
 			w.cfg.Recorder.Warn(w.k.log, w.newDoubt(p.topic), "another producer has written to a topic, possibly an earlier session",
 				zap.String("topic", r.topic), zap.Error(err))
@@ -134,28 +122,22 @@ func (w *watch) readGaps(ctx context.Context) (fetched bool) {
 
 // inspectGap returns the cause of a mark, or "".
 func (w *watch) inspectGap(p *watchedPartition, batches []byte) (cause string) {
-	isShared := false
 	for h, rest, ok := cutBatch(batches); ok; h, rest, ok = cutBatch(rest) {
 		isData := !h.isLegacy() && h.attributes()&attrControl == 0
 		switch {
 		case p.isInTail(h.baseOffset()):
-			if isData && !p.tail.ignored && !p.tail.follow(h, w.unfenced[h.producerID()]) { // a clock or another producer may also explain it
+			if isData && !p.tail.ignored && !p.tail.follow(h) { // a clock or another producer may also explain it
 				p.tail.ignored = true
 				w.cfg.Recorder.Add(w.newDoubt(p.topic), "older records follow newer ones, possibly after a late request of an earlier session")
 			}
 		case h.isLegacy():
-			p.doubted = true
+			p.shared = true
 		case w.ownIDs[h.producerID()], h.producerID() == w.k.owner.id && w.k.owner != noProducer:
 		case w.unfenced[h.producerID()]:
 			return causeLate
-		case isData && h.baseTime() >= w.began.UnixMilli(): // a late request would be older than this session
-			isShared = true
 		case isData:
-			p.doubted = true
+			p.shared = true
 		}
-	}
-	if isShared {
-		p.sharedFetches++
 	}
 	return ""
 }

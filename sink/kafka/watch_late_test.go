@@ -2,7 +2,6 @@ package kafka
 
 import (
 	"crypto/rand"
-	"encoding/binary"
 	"errors"
 	"io"
 	"net"
@@ -30,7 +29,7 @@ func TestWatch_LateWrite(t *testing.T) {
 		"at the end":           {before: 1, want: []string{causeLate}},
 		"between two commits":  {before: 1, after: 1, want: []string{causeLate}},
 		"before the first one": {after: 1},
-		"of another connector": {before: 1, after: 1, stranger: true},
+		"of another connector": {before: 1, after: 1, stranger: true, warnings: 1},
 		"without the Read ACL": {before: 1, noFetch: true, warnings: 1},
 	} {
 		runWatched(t, name, true, func(t *testing.T, fake *kfake.Cluster, c *watchedConnector) {
@@ -65,26 +64,6 @@ func TestWatch_LateWrite(t *testing.T) {
 				t.Errorf("got %d warnings, want %d", got, tt.warnings)
 			}
 		})
-	}
-}
-
-func sentBatch(producer int64, sent time.Time) fetchedBatch {
-	h := make(fetchedBatch, offSequence)
-	binary.BigEndian.PutUint64(h[offBaseTime:], uint64(sent.UnixMilli()))
-	binary.BigEndian.PutUint64(h[offProducerID:], uint64(producer))
-	return h
-}
-
-func TestTail_Follow(t *testing.T) {
-	for _, tt := range []struct {
-		age                       time.Duration
-		isEarlierSession, ordered bool
-	}{{5 * time.Millisecond, false, true}, {5 * time.Millisecond, true, false}, {2 * time.Second, false, false}} {
-		now := time.Now()
-		newest := tail{producer: 1, time: now.UnixMilli()}
-		if newest.follow(sentBatch(2, now.Add(-tt.age)), tt.isEarlierSession) != tt.ordered {
-			t.Errorf("%+v: got the opposite", tt)
-		}
 	}
 }
 
