@@ -155,6 +155,11 @@ func (c *Catalog) Head() (Header, bool) {
 	return c.head.last.Header, true
 }
 
+// HasServer reports whether a run was read from a server, which has the given ID and instance.
+func (c *Catalog) HasServer(id, instance string) bool {
+	return slices.ContainsFunc(c.runs, func(r *run) bool { return r.last.End.Server == id && r.last.Instance == instance })
+}
+
 // Oldest returns the first segment from whose Start the head is reachable without a gap.
 func (c *Catalog) Oldest() (Header, bool) {
 	if c.head == nil {

@@ -72,7 +72,7 @@ func (a *Archiver) reportUnlogged(ctx context.Context, e source.Endpoint, err er
 	}
 }
 
-// hasArchived reports whether the server that err rejects has an unreported chain. Only the archive's head
+// hasArchived reports whether the server that err rejects may have an unreported chain. Only the archive
 // reveals that of an earlier owner.
 func (a *Archiver) hasArchived(ctx context.Context, e source.Endpoint, err error) bool {
 	if used, ok := a.archived.Load(e); ok {
@@ -83,11 +83,7 @@ func (a *Archiver) hasArchived(ctx context.Context, e source.Endpoint, err error
 		return false
 	}
 	catalog, err := a.archive.List(ctx)
-	if err != nil { // no chain starts either, so the next attempt finds the same head
-		return false
-	}
-	head, ok := catalog.Head()
-	used := ok && head.End.Server == rejected.id && head.Instance == rejected.instance
+	used := err != nil || catalog.HasServer(rejected.id, rejected.instance)
 	a.archived.Store(e, used)
 	return used
 }
