@@ -45,7 +45,7 @@ type Role struct {
 	ReadOnly    bool
 
 	Listed     bool // it is one of a list of servers
-	LastResort bool // every server of that list has answered, and none is a candidate
+	LastResort bool // every server of that list lacks transactions
 }
 
 // Receives reports whether the server gets the transactions of others without an operator's help.

@@ -26,8 +26,8 @@ type missingError struct {
 }
 
 // decide returns the consequences if no server is a candidate.
-func (e missingError) decide(allAnswered bool) loss.Decision {
-	e.role.Listed, e.role.LastResort = true, allAnswered
+func (e missingError) decide(allLack bool) loss.Decision {
+	e.role.Listed, e.role.LastResort = true, allLack
 	return loss.Decide(e.kind, e.role)
 }
 

@@ -67,7 +67,7 @@ func (p *pair) refuses(s *Selector, state event.State, reason string) {
 	if !errors.Is(err, ErrNoCandidate) || errors.Is(err, binlog.ErrPurged) || !strings.Contains(err.Error(), reason) {
 		p.t.Errorf("got %v, want %q", err, reason)
 	}
-	if s.allAnswered {
+	if s.allLack {
 		p.t.Error("the unreachable primary counts as inspected")
 	}
 }

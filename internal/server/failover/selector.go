@@ -40,7 +40,7 @@ type Selector struct {
 	Archive  Archive          // nil if the archive is off
 	Errant   *errant.Registry // set by LoadErrant; may be nil
 
-	allAnswered bool // the last call of Choose could inspect every server that it tried
+	allLack bool // every server that the last call of Choose has rejected lacks transactions
 
 	current *server.Server // nil until Choose has succeeded
 	// first is the server to try first: the current one, or the replacement that Watch found.
@@ -66,7 +66,7 @@ func (s *Selector) Choose(ctx context.Context, cfg *config.Config, login source.
 		return source.Endpoint{}, fmt.Errorf("%w, but the stored position %s has none; name only its server, and set a GTID position with cdcd offsets reset", server.ErrNoGTIDs, state.Position)
 	}
 	var best *server.Server
-	s.Problems, s.allAnswered = nil, true
+	s.Problems, s.allLack = nil, true
 	w := newWatcher(s, Session{Config: cfg, Login: login, Logger: zap.NewNop()}) // the caller logs s.Problems
 	// Without a previous session, any later entry may be the stored position's server.
 	searching := s.current == nil && state.Position.Server != ""
@@ -77,7 +77,8 @@ func (s *Selector) Choose(ctx context.Context, cfg *config.Config, login source.
 		}
 		found, err := w.probe(ctx, e, state, state)
 		if err != nil {
-			s.allAnswered = s.allAnswered && found != nil
+			_, lacks := errors.AsType[missingError](err)
+			s.allLack = s.allLack && lacks
 			s.Problems = append(s.Problems, fmt.Errorf("%s: %w", e, err))
 			continue
 		}
@@ -158,7 +159,7 @@ func (s *Selector) Role() (role loss.Role) {
 func (s *Selector) FindMark() (reason mark.Reason) {
 	for _, err := range s.Problems {
 		missing, _ := errors.AsType[missingError](err)
-		reason = cmp.Or(reason, missing.decide(s.allAnswered).Mark)
+		reason = cmp.Or(reason, missing.decide(s.allLack).Mark)
 	}
 	return reason
 }
