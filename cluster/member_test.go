@@ -65,6 +65,10 @@ func TestTransfer_OnlyALeaderKnows(t *testing.T) {
 func TestJoin_ChangesTheAddressOfAVoter(t *testing.T) {
 	leader, others := split(t, elected(t, steady(three(t))))
 	moved, closed := others[0].cfg.NodeID, freePorts(t, 1)[0]
+	// In raft 1.7.3, a successful append reads the peer's ID without the lock that protects its address.
+	if err := others[0].Close(); err != nil {
+		t.Fatal(err)
+	}
 	for range 2 {
 		if _, err := leader.serveJoin(soon(t), member{Node: moved, Address: closed}); err != nil {
 			t.Fatal(err)
