@@ -77,9 +77,7 @@ func (s *Selector) Choose(ctx context.Context, cfg *config.Config, login source.
 		}
 		found, err := w.probe(ctx, e, state, state)
 		if err != nil {
-			_, lacks := errors.AsType[missingError](err)
-			s.allLack = s.allLack && lacks
-			s.Problems = append(s.Problems, fmt.Errorf("%s: %w", e, err))
+			s.noteRejected(e, err)
 			continue
 		}
 		if _, reason := found.Drawback(); reason != "" {
@@ -134,6 +132,12 @@ func noCandidateError(errs []error, startsOver bool) error {
 func dial(ctx context.Context, login source.Config, e source.Endpoint) (*source.Server, error) {
 	login.ConnectTimeout, login.QueryTimeout = login.List.Timeout, login.List.Timeout
 	return source.Dial(ctx, login.At(e))
+}
+
+func (s *Selector) noteRejected(e source.Endpoint, err error) {
+	_, lacks := errors.AsType[missingError](err)
+	s.allLack = s.allLack && lacks
+	s.Problems = append(s.Problems, fmt.Errorf("%s: %w", e, err))
 }
 
 // CheckTables verifies that the current server logs the captured tables, and requires that of

@@ -87,7 +87,8 @@ func auditSilence(w *world) {
 		{"stop", "connector failed"},
 		{"mark", markedMessage},
 		{"unverified", unverifiedMessage},
-		{"false alarm", "lacks its marker"}, {"false alarm", "repaired keys"},
+		{"false alarm", "lacks its marker"},
+		{"false alarm", "repaired keys"},
 	} {
 		if line := w.trace.findLine(sign.phrase); line != "" {
 			w.trace.violate(sign.property, "%s", line)
