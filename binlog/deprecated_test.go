@@ -17,3 +17,14 @@ func TestIsPlace(t *testing.T) {
 		t.Errorf("NULL: got %t, %v", got, err)
 	}
 }
+
+// As in release 0.4, a position that cannot be compared is no error.
+func TestVerifyFingerprint_AcceptsUncomparedPosition(t *testing.T) {
+	p := event.Position{Flavor: event.MariaDB, GTIDs: event.GTIDText("0-1-5")}
+	if compared, err := CompareHistory(t.Context(), Config{}, p); compared || err != nil {
+		t.Fatalf("got %t, %v", compared, err)
+	}
+	if err := VerifyFingerprint(t.Context(), Config{}, p); err != nil {
+		t.Error(err)
+	}
+}
