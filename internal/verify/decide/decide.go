@@ -107,7 +107,10 @@ func (s *Situation) plan() (d Decision) {
 func (s *Situation) deletesDespiteRefusal() bool { return s.Request.DeleteExtra && s.Topic.CanDelete }
 
 // deletesMovedKeys reports whether a repair would delete keys whose rows may now have other ones.
-func (s *Situation) deletesMovedKeys() bool { return s.count(Deletes) > 0 && s.mayHaveMoved() }
+// Unlisted DDL may have moved them too.
+func (s *Situation) deletesMovedKeys() bool {
+	return s.count(Deletes) > 0 && (s.mayHaveMoved() || s.hasMark(isAltered))
+}
 
 // A refusal returns the reason why nothing may be written, or "".
 type refusal func(*Situation, *Decision) (string, Remedy)

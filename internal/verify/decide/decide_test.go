@@ -136,6 +136,7 @@ func TestDecide(t *testing.T) {
 	f("unmappable keys after DDL", "refuse 0 0 0", newKeys, Counts{Extra: 5, Missing: 5}, unaddressable(Counts{Extra: 5}), altered())
 	f("unverified after DDL", "run 0 0 900", "", Counts{Different: 450, Outdated: 450}, altered(), marked(mark.Verify))
 	f("expected placeholders after DDL", "run 0 0 0", "", Counts{Partial: 900}, altered())
+	f("moved keys and expired records after DDL", "wait 2 5 0", "expired", Counts{Extra: 2, Expired: 5}, altered())
 	f("adds after DDL", "wait 0 101 0", "max.writes", Counts{Missing: 101}, altered())
 	f("cascaded keys", "run 50 500 0", "", Counts{Extra: 50, Missing: 500}, marked(mark.Cascade), inKey)
 	f("at the write limit", "run 0 40 60", "", Counts{Missing: 40, Different: 60})
