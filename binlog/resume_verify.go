@@ -234,7 +234,7 @@ func (t *Tailer) verifyStart(ctx context.Context) error {
 	if err := t.verifyPending(ctx); err != nil || !t.uncompared {
 		return err
 	}
-	if checker, ok := t.cfg.Tables.(historyChecker); ok {
+	if checker, ok := t.cfg.Tables.(historyChecker); ok && !t.isConfirmedByArchive(ctx) {
 		if err := checker.CheckUncompared(t.last); err != nil {
 			return err
 		}

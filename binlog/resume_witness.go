@@ -173,6 +173,8 @@ type witnessSearch struct {
 
 func isFound(w witnessSearch) bool { return w.offset != 0 }
 
+func isDifferent(w witnessSearch) bool { return w.differs }
+
 func (w *witnessSearch) visit(s *txnScanner) (done bool) {
 	switch {
 	case s.txn.GTID != w.want.GTID:

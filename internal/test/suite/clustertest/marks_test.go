@@ -1,9 +1,6 @@
 package clustertest
 
-import (
-	"slices"
-	"strings"
-)
+import "strings"
 
 // awaitMarks waits until the connector has the given marks, and those of the invoice load's dead letters.
 // The loads may also have renamed a column, or added one with a default.
@@ -29,18 +26,12 @@ func (r *rig) checkNoFalseMarks() {
 	}
 }
 
-// checkNoFalseDoubts requires that only DDL, or the purge of an unread binlog, has ever left a topic unverified.
-// After such a purge, a session may start at a position of which the server has no transaction.
+// checkNoFalseDoubts requires that only DDL has ever left a topic unverified.
 func (r *rig) checkNoFalseDoubts() {
 	r.t.Helper()
-	purgedUnread := slices.ContainsFunc(r.Nodes, func(n *Node) bool { return archiveReads(n) > 0 })
 	for _, n := range r.Nodes {
 		for line := range strings.Lines(n.Log.String()) {
-			switch {
-			case !strings.Contains(line, "topics are unverified"), strings.Contains(line, "kept the existing rows and values"):
-			case purgedUnread && strings.Contains(line, "cannot compare its position with the server's history"):
-				r.t.Logf("%s had a doubt after a purge: %s", n.ID, line)
-			default:
+			if strings.Contains(line, "topics are unverified") && !strings.Contains(line, "kept the existing rows and values") {
 				r.t.Errorf("%s had a doubt: %s", n.ID, line)
 			}
 		}
