@@ -6,6 +6,7 @@ import (
 
 	"cdcd/internal/mark"
 	"cdcd/schema"
+	"cdcd/sink/contract"
 )
 
 // This file lists the DDL that is harmless. It does not depend on the search for damage, which only
@@ -132,45 +133,60 @@ func (s *statement) findKept(a *alteration, o mark.Output) kept {
 	if a == nil || !s.parsed || len(s.clauses) == 0 || !a.keepsRows(s.clauses) {
 		return keptNothing
 	}
-	hasNulls := keepsNulls(&s.cfg.Connector.Format)
-	isChanged := func(name string) bool { return !a.keepsColumn(name, hasNulls) }
-	// A key or a contract's field also changes if its column is added or dropped.
-	isReplaced := func(name string) bool {
-		return !a.keepsColumn(name, hasNulls) || (a.before.Column(name) < 0) != (a.after.Column(name) < 0)
-	}
-	var keys, values []string
 	if c, source := s.findContract(o); c != nil {
-		for _, f := range source.Fields {
-			if slices.Contains(c.Key, f.Name) || source.Where.Reads(f.Name) {
-				keys = append(keys, f.From...)
-			}
-			values = append(values, f.From...)
-		}
-		isChanged = isReplaced
-	} else {
-		key, reencoded := s.cfg.Records.CompareKeys(a.before, a.after)
-		if reencoded {
-			return keptNothing
-		}
-		for _, i := range key {
-			keys = append(keys, a.after.Columns[i].Name)
-		}
-		values = s.listPublished(a, o.Table)
-		keys = append(keys, s.cfg.Records.ListSelecting(a.before)...)
-		if s.cfg.Connector.Format.Transforms.DropsRows() && slices.ContainsFunc(values, isChanged) { // a filter may read a converted value
-			return keptNothing
-		}
-		former := s.noteFormerColumns(o.Table, a)
-		isReused := func(name string) bool { return a.before.Column(name) < 0 && former.precedes(a.before, name) }
-		isChanged = func(name string) bool { return isReused(name) || !a.keepsColumn(name, hasNulls) }
+		return s.findKeptFields(a, c, source)
 	}
-	switch {
-	case slices.ContainsFunc(keys, isReplaced):
+	return s.findKeptColumns(a, o.Table)
+}
+
+// findKeptFields is findKept for a contract.
+func (s *statement) findKeptFields(a *alteration, c *contract.Contract, source *contract.Source) kept {
+	result := keptAll
+	for _, f := range source.Fields {
+		switch {
+		case !s.replacesAny(a, f.From):
+		case slices.Contains(c.Key, f.Name) || source.Where.Reads(f.Name):
+			return keptNothing
+		default:
+			result = keptKeys
+		}
+	}
+	return result
+}
+
+// findKeptColumns is findKept for a change topic.
+func (s *statement) findKeptColumns(a *alteration, id schema.ID) kept {
+	key, reencoded := s.cfg.Records.CompareKeys(a.before, a.after)
+	if reencoded {
 		return keptNothing
-	case slices.ContainsFunc(values, isChanged):
+	}
+	keys := slices.Clone(s.cfg.Records.ListSelecting(a.before))
+	for _, i := range key {
+		keys = append(keys, a.after.Columns[i].Name)
+	}
+	values, hasNulls := s.listPublished(a, id), keepsNulls(&s.cfg.Connector.Format)
+	isChanged := slices.ContainsFunc(values, func(name string) bool { return !a.keepsColumn(name, hasNulls) })
+	if isChanged && s.cfg.Connector.Format.Transforms.DropsRows() { // a filter may read a converted value
+		return keptNothing
+	}
+	former := s.noteFormerColumns(id, a)
+	isReused := func(name string) bool { return a.before.Column(name) < 0 && former.precedes(a.before, name) }
+	switch {
+	case s.replacesAny(a, keys):
+		return keptNothing
+	case isChanged || slices.ContainsFunc(values, isReused):
 		return keptKeys
 	}
 	return keptAll
+}
+
+// replacesAny reports whether one of the columns was changed, added or dropped. Each of these changes a key or
+// a contract's field.
+func (s *statement) replacesAny(a *alteration, names []string) bool {
+	hasNulls := keepsNulls(&s.cfg.Connector.Format)
+	return slices.ContainsFunc(names, func(name string) bool {
+		return !a.keepsColumn(name, hasNulls) || (a.before.Column(name) < 0) != (a.after.Column(name) < 0)
+	})
 }
 
 // listPublished returns the columns of both definitions that a change topic includes.
