@@ -50,33 +50,14 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 		r.table.comparer.ExpectPlaceholders()
 		r.topic.comparer.ExpectPlaceholders()
 	}
-	edited := r.applyEditTime()
-	var slots string // identifies the locator's results
-	if slices.ContainsFunc(r.checkpoint.marks[r.id()], decide.MayStrandKeys) && len(r.topic.info.End) > 0 {
-		if r.table.locator, err = r.topic.newLocator(ctx, output); err != nil {
-			return err
-		}
-		slots = fmt.Sprint(len(r.topic.info.End), r.table.locator.Err() == nil)
-	}
-	c := &comparison{
-		table: r.table, topic: r.topic, meter: &v.meter, bufferBytes: sorterBytes, retryDelay: retryDelay, maxRejections: v.MaxFindings,
-		path:     filepath.Join(v.dir, hashStrings(output.Table.ID.Database, output.Table.ID.Name, output.Name)),
-		identity: v.workKey + hashStrings(v.Identity, output.Table.SQL(), fmt.Sprint(v.Tables, v.Marked, output.Table.Version, r.topic.info.ID, edited.UnixMilli()), slots, v.db.Info().Position.Server),
-		barrier: func(ctx context.Context) error {
-			r.facts = nil
-			return v.barrier(ctx)
-		},
+	c, err := r.newComparison(ctx)
+	if err != nil {
+		return err
 	}
 	if u := v.Unattended; u != nil {
 		c.bufferBytes, r.table.pace = unattendedSorterBytes, u.Pace
 		c.share = u.Quota.Open(spill.Job{Dir: v.dir, Name: hashStrings(v.Config.Name, filepath.Base(c.path)), Version: v.Identity})
 		defer c.share.Close()
-	}
-	if output.Filtered {
-		c.findExisting = r.table.FindExisting
-	}
-	if v.Values {
-		c.maxValues = v.MaxFindings
 	}
 	r.scanned = &c.scanned
 	r.scanned.Table.Serial, r.scanned.Topic.Serial = v.checkpoint.serial, v.checkpoint.serial // a resumed scan restores its own
@@ -106,6 +87,35 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	}
 	*result = r.result
 	return nil
+}
+
+// newComparison prepares the comparison of the open table and topic.
+func (r *outputRun) newComparison(ctx context.Context) (_ *comparison, err error) {
+	v, output := r.verifier, r.output
+	edited := r.applyEditTime()
+	var slots string // identifies the locator's results
+	if slices.ContainsFunc(r.checkpoint.marks[r.id()], decide.MayStrandKeys) && len(r.topic.info.End) > 0 {
+		if r.table.locator, err = r.topic.newLocator(ctx, output); err != nil {
+			return nil, err
+		}
+		slots = fmt.Sprint(len(r.topic.info.End), r.table.locator.Err() == nil)
+	}
+	c := &comparison{
+		table: r.table, topic: r.topic, meter: &v.meter, bufferBytes: sorterBytes, retryDelay: retryDelay, maxRejections: v.MaxFindings,
+		path:     filepath.Join(v.dir, hashStrings(output.Table.ID.Database, output.Table.ID.Name, output.Name)),
+		identity: v.workKey + hashStrings(v.Identity, output.Table.SQL(), fmt.Sprint(v.Tables, v.Marked, output.Table.Version, r.topic.info.ID, edited.UnixMilli()), slots, v.db.Info().Position.Server),
+		barrier: func(ctx context.Context) error {
+			r.facts = nil
+			return v.barrier(ctx)
+		},
+	}
+	if output.Filtered {
+		c.findExisting = r.table.FindExisting
+	}
+	if v.Values {
+		c.maxValues = v.MaxFindings
+	}
+	return c, nil
 }
 
 func (r *outputRun) id() outputID { return outputID{r.output.Table.ID, r.output.Name} }
