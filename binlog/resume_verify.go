@@ -231,16 +231,28 @@ type historyChecker interface {
 
 // verifyStart is called when the server has accepted a dump.
 func (t *Tailer) verifyStart(ctx context.Context) error {
-	if err := t.verifyPending(ctx); err != nil || !t.uncompared {
+	if err := t.verifyPending(ctx); err != nil || (!t.uncompared && !t.uncomparedSeam) {
 		return err
 	}
-	if checker, ok := t.cfg.Tables.(historyChecker); ok && !t.isConfirmedByArchive(ctx) {
-		if err := checker.CheckUncompared(t.last); err != nil {
+	if err := t.reportUncompared(ctx); err != nil {
+		return err
+	}
+	t.uncompared, t.uncomparedSeam = false, false
+	return nil
+}
+
+// reportUncompared notifies the caller, unless the archive confirms the position.
+func (t *Tailer) reportUncompared(ctx context.Context) error {
+	checker, ok := t.cfg.Tables.(historyChecker)
+	if !ok {
+		return nil
+	}
+	if !t.uncomparedSeam { // the archive would confirm only the history after the seam
+		if confirmed, err := t.compareWithArchive(ctx); confirmed || err != nil {
 			return err
 		}
 	}
-	t.uncompared = false
-	return nil
+	return checker.CheckUncompared(t.last)
 }
 
 // verifyFile returns an error if the server has another file of the same name.

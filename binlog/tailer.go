@@ -154,6 +154,7 @@ type Tailer struct {
 	checkedAt      time.Time    // time of the last check for RESET MASTER
 	witnessPending bool         // see verifyPending
 	uncompared     bool         // the caller has yet to learn of an errUncompared
+	uncomparedSeam bool         // likewise, for a seam in the archive
 	storedFile     fileIdentity // the file in the fingerprint of the caller's position
 	uncheckedAt    string       // the last GTID set at which checkIncident has failed
 }

@@ -318,7 +318,7 @@ func (t *Tailer) returnToServer(ctx context.Context) error {
 		return err
 	}
 	if t.detour.entered { // the server has purged the archived transactions, so only checkSeams can compare
-		t.uncompared = t.detour.uncompared
+		t.uncompared, t.uncomparedSeam = false, t.uncomparedSeam || t.detour.uncompared
 	}
 	if t.detour.adapted { // the caller compares its position with the server's
 		t.reader.yield(event.Commit{Position: t.last})

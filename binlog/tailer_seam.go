@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"go.uber.org/zap"
-
 	"cdcd/binlog/internal/witness"
 	"cdcd/event"
 	"cdcd/internal/archive"
@@ -109,61 +107,6 @@ func (t *Tailer) checkSeam(ctx context.Context, start event.Position, next *arch
 		}
 	}
 	return err
-}
-
-// isConfirmedByArchive reports whether the archive shows that the server's purged history is that of t.last.
-// One dump has read each range, so it does if a range has the witnesses, and the server confirms its end.
-func (t *Tailer) isConfirmedByArchive(ctx context.Context) bool {
-	if t.cfg.Archive == nil || t.last.GTIDs == nil {
-		return false
-	}
-	ctx, cancel := context.WithTimeout(ctx, witnessTimeout)
-	defer cancel()
-	confirmed, err := t.compareRanges(ctx)
-	if err != nil { // the stream does not need the archive
-		t.cfg.Logger.Warn("cannot compare the position with the binlog archive", zap.Error(err))
-	}
-	return confirmed && err == nil
-}
-
-func (t *Tailer) compareRanges(ctx context.Context) (confirmed bool, _ error) {
-	catalog, err := t.cfg.Archive.List(ctx)
-	if err != nil {
-		return false, err
-	}
-	server, err := inspectHistory(ctx, t.cfg)
-	if err != nil {
-		return false, err
-	}
-	for _, r := range slices.Backward(catalog.Ranges()) {
-		results, err := t.searchWitnessesIn(ctx, r, server.tolerance)
-		switch {
-		case err != nil:
-			return false, err
-		case !slices.ContainsFunc(results, isFound) || slices.ContainsFunc(results, isDifferent):
-			continue
-		}
-		if compared, err := CompareHistory(ctx, t.cfg, r.Last.End); !errors.Is(err, ErrReplaced) && (compared || err != nil) {
-			return compared, err
-		}
-	}
-	return false, nil
-}
-
-// searchWitnessesIn returns a result for each witness of t.last whose GTID lies in a range.
-func (t *Tailer) searchWitnessesIn(ctx context.Context, r archive.Range, tolerance witness.Tolerance) (results []witnessSearch, _ error) {
-	for _, want := range witness.Parse(t.last.Fingerprint).Txns {
-		target := event.Position{Flavor: t.cfg.Flavor, GTIDs: event.GTIDText(want.GTID)}
-		if !t.cfg.isCompared(&want) || !isAhead(target, r.First.Start) {
-			continue
-		}
-		found := witnessSearch{want: want, tolerance: tolerance}
-		if err := t.searchArchive(ctx, r, &found); err != nil {
-			return nil, err
-		}
-		results = append(results, found)
-	}
-	return results, nil
 }
 
 // searchArchive looks for a witness in a range, from the segment in which its transaction begins.
