@@ -107,10 +107,7 @@ func (s *Situation) plan() (d Decision) {
 func (s *Situation) deletesDespiteRefusal() bool { return s.Request.DeleteExtra && s.Topic.CanDelete }
 
 // deletesMovedKeys reports whether a repair would delete keys whose rows may now have other ones.
-// Unlisted DDL may have moved them too.
-func (s *Situation) deletesMovedKeys() bool {
-	return s.count(Deletes) > 0 && (s.mayHaveMoved() || s.hasMark(isAltered))
-}
+func (s *Situation) deletesMovedKeys() bool { return s.count(Deletes) > 0 && s.mayHaveMoved() }
 
 // A refusal returns the reason why nothing may be written, or "".
 type refusal func(*Situation, *Decision) (string, Remedy)
@@ -132,7 +129,7 @@ const newKeys = "the record keys have changed, and no repair can replace the rec
 func refuseNewKeys(s *Situation, d *Decision) (string, Remedy) {
 	old := s.Found.Sum(SetOf(FormerKey, Keyless, Stranded, Duplicate)) + s.Unaddressable.Sum(Deletes)
 	changed := old > 0 && d.Selected != Deletes && s.hasMark(func(m mark.Mark) bool { return m.KeyChanged })
-	moved := s.Unaddressable.Sum(Deletes) > 0 && (s.mayHaveMoved() || s.hasMark(isAltered))
+	moved := s.Unaddressable.Sum(Deletes) > 0 && s.mayHaveMoved()
 	if changed || d.Plan.Adds > 0 && (s.Found[FormerKey] > 0 || moved || s.keepsFormerName()) {
 		return newKeys, Rebuild
 	}

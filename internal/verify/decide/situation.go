@@ -112,7 +112,7 @@ func (s *Situation) movesKeys(m mark.Mark) bool {
 
 // mayHaveMoved reports whether rows may have other keys than their records.
 func (s *Situation) mayHaveMoved() bool {
-	return s.Dismissed.Keys || s.Dismissed.Cascade && s.Topic.CascadesToKey || s.hasMark(s.movesKeys)
+	return s.Dismissed.Keys || (s.Dismissed.Cascade && s.Topic.CascadesToKey) || s.hasMark(s.movesKeys) || s.hasMark(isAltered)
 }
 
 // keepsFormerName reports whether the topic may have the table's rows under the keys of a former name.
