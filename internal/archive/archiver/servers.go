@@ -83,7 +83,10 @@ func (a *Archiver) hasArchived(ctx context.Context, e source.Endpoint, err error
 		return false
 	}
 	catalog, err := a.archive.List(ctx)
-	used := err != nil || catalog.HasServer(rejected.id, rejected.instance)
+	if err != nil { // the next inspection lists the archive again
+		return false
+	}
+	used := catalog.HasServer(rejected.id, rejected.instance)
 	a.archived.Store(e, used)
 	return used
 }
