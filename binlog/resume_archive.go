@@ -55,7 +55,7 @@ func (t *Tailer) compareWithRanges(ctx context.Context) (confirmed bool, _ error
 	return false, nil
 }
 
-// hasWitnesses reports whether a range matches a witness of t.last, and contradicts none.
+// hasWitnesses reports whether a range contains a witness of t.last, and matches each one that it contains.
 func (t *Tailer) hasWitnesses(ctx context.Context, r archive.Range, tolerance witness.Tolerance) (matches bool, _ error) {
 	for _, want := range witness.Parse(t.last.Fingerprint).Txns {
 		target := event.Position{Flavor: t.cfg.Flavor, GTIDs: event.GTIDText(want.GTID)}
@@ -65,6 +65,9 @@ func (t *Tailer) hasWitnesses(ctx context.Context, r archive.Range, tolerance wi
 		found := witnessSearch{want: want, tolerance: tolerance}
 		if err := t.searchArchive(ctx, r, &found); err != nil || found.differs {
 			return false, err
+		}
+		if isFound(found) && !found.matches && want.IsComparable() { // a restore may have affected only this source
+			return false, nil
 		}
 		matches = matches || found.matches
 	}

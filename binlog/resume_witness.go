@@ -168,7 +168,7 @@ type witnessSearch struct {
 	file    listedFile  // the server's file that was searched; it has no name if there is none
 	logged  witness.Txn // want as this binlog has it
 	offset  uint64      // the transaction's offset; 0 if it was not found
-	// A transaction neither matches nor differs if it has nothing to compare.
+	// A transaction neither matches nor differs if one copy has nothing to compare.
 	matches, differs bool
 }
 
@@ -180,7 +180,7 @@ func (w *witnessSearch) visit(s *txnScanner) (done bool) {
 		s.skip()
 		return w.tolerance == witness.Exact // only the first transaction is compared
 	case w.want.MatchesEvent(&s.txn, w.tolerance):
-		w.matches = true
+		w.matches = w.want.SharesEvidence(&s.txn)
 		s.txn.Kind, s.txn.Seconds = w.want.Kind, cmp.Or(s.txn.Seconds, w.want.Seconds) // the match may precede the rows
 	case s.ended:
 		w.differs = w.want.Conflicts(&s.txn)

@@ -104,6 +104,12 @@ func (t *Txn) MatchesEvent(other *Txn, tolerance Tolerance) bool {
 	}
 }
 
+// SharesEvidence reports whether a match of other rests on a commit time or an event. Otherwise the archive
+// has dropped the rows of one copy, and only the GTIDs are equal.
+func (t *Txn) SharesEvidence(other *Txn) bool {
+	return (t.Micros != 0 && t.Micros == other.Micros) || (t.Seconds != 0 && other.Seconds != 0)
+}
+
 // Conflicts reports whether other, which is complete and has no matching event, is a different
 // transaction. An empty transaction may replace any that has no captured rows.
 func (t *Txn) Conflicts(other *Txn) bool {
