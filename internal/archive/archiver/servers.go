@@ -46,7 +46,10 @@ func (a *Archiver) dialServers(ctx context.Context) (servers, error) {
 		if errs = append(errs, err); err == nil {
 			usable = append(usable, s)
 		}
-		a.reportUnlogged(ctx, e, err)
+		if reportErr := a.reportUnlogged(ctx, e, err); reportErr != nil {
+			usable.close()
+			return nil, errors.Join(err, reportErr)
+		}
 	}
 	if len(usable) == 0 {
 		return nil, errors.Join(errs...)
@@ -54,41 +57,45 @@ func (a *Archiver) dialServers(ctx context.Context) (servers, error) {
 	return usable, nil
 }
 
-// reportUnlogged logs a warning if err means that a server omits captured tables. If the archiver has used that
-// server, it also leaves the outputs unverified, once.
-func (a *Archiver) reportUnlogged(ctx context.Context, e source.Endpoint, err error) {
-	if !errors.Is(err, server.ErrUnlogged) {
-		return
+// reportUnlogged logs a warning if cause means that a server omits captured tables. If the archiver has used that
+// server, it also leaves the outputs unverified, once. After an error, the caller must not continue on another server.
+func (a *Archiver) reportUnlogged(ctx context.Context, e source.Endpoint, cause error) error {
+	if !errors.Is(cause, server.ErrUnlogged) {
+		return nil
 	}
-	if a.cfg.MarkUnverified != nil && a.hasArchived(ctx, e, err) {
-		markErr := a.cfg.MarkUnverified(ctx, "the binlog archive has segments from a server that now omits captured tables")
-		if markErr == nil { // otherwise the next inspection repeats it
-			a.archived.Store(e, false)
-		}
-		err = errors.Join(err, markErr)
+	if a.tracker.shouldLog("unlogged "+e.String(), cause.Error()) {
+		a.log.Warn("the archiver cannot use a server that omits captured tables; any earlier segments from it may lack changes", zap.Error(cause))
 	}
-	if a.tracker.shouldLog("unlogged "+e.String(), err.Error()) {
-		a.log.Warn("the archiver cannot use a server that omits captured tables; any earlier segments from it may lack changes", zap.Error(err))
+	if a.cfg.MarkUnverified == nil {
+		return nil
 	}
+	if used, err := a.hasArchived(ctx, e, cause); !used {
+		return err
+	}
+	if err := a.cfg.MarkUnverified(ctx, "the binlog archive has segments from a server that now omits captured tables"); err != nil {
+		return fmt.Errorf("leave the topics unverified: %w", err)
+	}
+	a.archived.Store(e, false)
+	return nil
 }
 
-// hasArchived reports whether the server that err rejects may have an unreported chain. Only the archive
+// hasArchived reports whether the server that cause rejects may have an unreported chain. Only the archive
 // reveals that of an earlier owner.
-func (a *Archiver) hasArchived(ctx context.Context, e source.Endpoint, err error) bool {
+func (a *Archiver) hasArchived(ctx context.Context, e source.Endpoint, cause error) (bool, error) {
 	if used, ok := a.archived.Load(e); ok {
-		return used == true
+		return used == true, nil
 	}
-	rejected, ok := errors.AsType[rejectedError](err)
+	rejected, ok := errors.AsType[rejectedError](cause)
 	if !ok {
-		return false
+		return false, nil
 	}
 	catalog, err := a.archive.List(ctx)
-	if err != nil { // the next inspection lists the archive again
-		return false
+	if err != nil {
+		return false, err
 	}
 	used := catalog.HasServer(rejected.id, rejected.instance)
 	a.archived.Store(e, used)
-	return used
+	return used, nil
 }
 
 // rejectedError identifies a server that was inspected, but is not usable.

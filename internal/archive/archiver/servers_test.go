@@ -122,13 +122,14 @@ func TestReportUnlogged_MarksOncePerUse(t *testing.T) {
 		return nil
 	}}
 	a.archived.Store(used, true)
-	a.reportUnlogged(t.Context(), unused, server.ErrUnlogged)
-	a.reportUnlogged(t.Context(), used, errNoBinlog)
-	if calls != 0 {
-		t.Fatalf("got %d marks for an unused server and another error", calls)
+	err := errors.Join(a.reportUnlogged(t.Context(), unused, server.ErrUnlogged), a.reportUnlogged(t.Context(), used, errNoBinlog))
+	if calls != 0 || err != nil {
+		t.Fatalf("got %d marks and error %v for an unused server and another error", calls, err)
 	}
-	for range 3 {
-		a.reportUnlogged(t.Context(), used, server.ErrUnlogged)
+	for i := range 3 {
+		if err := a.reportUnlogged(t.Context(), used, server.ErrUnlogged); (err != nil) != (i == 0) {
+			t.Errorf("call %d: got error %v", i, err)
+		}
 	}
 	if calls != 2 {
 		t.Errorf("got %d calls, want a failed one and its retry", calls)

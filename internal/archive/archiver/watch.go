@@ -224,7 +224,7 @@ func (c *chain) inspectServer(ctx context.Context) (*server.Server, error) {
 		return s.Server, nil
 	case errors.Is(err, server.ErrUnlogged):
 		c.unlogged.Store(new(err))
-		c.reportUnlogged(ctx, e, err)
+		_ = c.reportUnlogged(ctx, e, err) // the chain ends, and dialServers repeats a failed report
 	case errors.Is(err, source.ErrAccess) && cfg.Source.IAM == nil: // the next request for a token may succeed
 		c.rejected.Store(&rejectedLogin{err, cfg, time.Now()})
 	}
