@@ -54,6 +54,7 @@ func repairTopics(w *world) {
 }
 
 // deleteExtra runs the command of the marks that print --delete-extra. No key without a row may remain.
+// A record without a key cannot be deleted, so its topic must stay marked.
 func deleteExtra(w *world, marked map[string]defect) {
 	for _, table := range listRemedied(w, mark.ByDeletes) {
 		w.trace.count("remedy", string(mark.ByDeletes))
@@ -61,7 +62,11 @@ func deleteExtra(w *world, marked map[string]defect) {
 		for _, r := range report.Results {
 			marked[r.Topic] &^= lacksDeletes
 			for id, c := range rowChecks(w, r.Topic, table) {
-				if lastOf(c.records).after.exists() && !lastOf(c.history).row.exists() {
+				last := lastOf(c.records)
+				if last.keyless && markedDefects(w, r.Topic)&extra != 0 {
+					continue
+				}
+				if last.after.exists() && !lastOf(c.history).row.exists() {
 					w.trace.violate("wrong after a repair", "topic %s keeps key %d: %s; the outcome is %s", r.Topic, id-firstID, c, describeResult(r))
 				}
 			}
