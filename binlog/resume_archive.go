@@ -32,8 +32,9 @@ func (t *Tailer) compareWithArchive(ctx context.Context) (confirmed bool, _ erro
 	}
 }
 
-// compareWithRanges looks for a range that has the witnesses of t.last, and ends in a file that the server
+// compareWithRanges looks for a range that has a witness of t.last, and ends in a file that the server
 // still has. A single dump has read that range, so its transactions were in the same binlog as that file.
+// Every other copy of a witness must also match, because a restore may have affected only its source.
 func (t *Tailer) compareWithRanges(ctx context.Context) (confirmed bool, _ error) {
 	catalog, err := t.cfg.Archive.List(ctx)
 	if err != nil {
@@ -44,34 +45,34 @@ func (t *Tailer) compareWithRanges(ctx context.Context) (confirmed bool, _ error
 		return false, err
 	}
 	for _, r := range slices.Backward(catalog.Ranges()) {
-		confirmed, err = t.hasWitnesses(ctx, r, server.tolerance)
-		if confirmed {
+		matches, fails, err := t.compareWitnesses(ctx, r, server.tolerance)
+		if err == nil && matches && !confirmed {
 			confirmed, err = hasSameFile(ctx, t.cfg, r.Last.End)
 		}
-		if confirmed || err != nil {
-			return confirmed, err
+		if fails || err != nil {
+			return false, err
 		}
 	}
-	return false, nil
+	return confirmed, nil
 }
 
-// hasWitnesses reports whether a range contains a witness of t.last, and matches each one that it contains.
-func (t *Tailer) hasWitnesses(ctx context.Context, r archive.Range, tolerance witness.Tolerance) (matches bool, _ error) {
+// compareWitnesses reports whether a range matches a witness of t.last, or contains one that it fails to match.
+func (t *Tailer) compareWitnesses(ctx context.Context, r archive.Range, tolerance witness.Tolerance) (matches, fails bool, _ error) {
 	for _, want := range witness.Parse(t.last.Fingerprint).Txns {
 		target := event.Position{Flavor: t.cfg.Flavor, GTIDs: event.GTIDText(want.GTID)}
 		if !t.cfg.isCompared(&want) || !isAhead(target, r.First.Start) {
 			continue
 		}
 		found := witnessSearch{want: want, tolerance: tolerance}
-		if err := t.searchArchive(ctx, r, &found); err != nil || found.differs {
-			return false, err
+		if err := t.searchArchive(ctx, r, &found); err != nil {
+			return false, false, err
 		}
-		if isFound(found) && !found.matches && want.IsComparable() { // a restore may have affected only this source
-			return false, nil
+		if found.differs || (isFound(found) && !found.matches && want.IsComparable()) {
+			return false, true, nil
 		}
 		matches = matches || found.matches
 	}
-	return matches, nil
+	return matches, false, nil
 }
 
 // hasSameFile reports whether the server still has the binlog file from which p was read.

@@ -462,6 +462,24 @@ func testRestoredPrimary(t *testing.T, l *live) {
 		r.rebuild(5, oldRow(6))
 		r.expectStop(cfg, "archive")
 	})
+	f("two witnesses are in different chains", true, func() {
+		other := replayed{source: 1, seq: 1, time: 9, sql: oldRow(9).sql}
+		cfg := r.read(oldRow(1), oldRow(2), other)
+		for _, second := range []replayed{oldRow(2), newRow(2)} {
+			cfg.Archive = openRecordArchive(r.t, 4096)
+			r.rebuild(0, oldRow(1))
+			for _, x := range []replayed{second, other} {
+				start := r.position(r.t)
+				r.log(x)
+				r.record(cfg.Archive, start)
+				r.created++
+			}
+			tailer := &Tailer{cfg: cfg.withDefaults(), last: cfg.Start}
+			if got, err := tailer.compareWithRanges(r.t.Context()); got != (second == oldRow(2)) || err != nil {
+				r.t.Errorf("got %t and %v after %q", got, err, second.sql)
+			}
+		}
+	})
 	f("one of two witnesses is in a deleted file", true, func() {
 		other := replayed{source: 1, seq: 1, time: 9, sql: oldRow(9).sql}
 		cfg := r.read(oldRow(1), other, oldRow(2))
