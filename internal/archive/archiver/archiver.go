@@ -108,7 +108,8 @@ type Archiver struct {
 	avoided      source.Endpoint // the server that could not send its binlog
 	skipToNeeded bool            // the transaction after the head does not fit, and is not needed
 
-	archived sync.Map // the results of hasArchived, by endpoint
+	archived sync.Map    // the results of hasArchived, by endpoint
+	hasDoubt atomic.Bool // the use of a server that omits captured tables has yet to be reported
 
 	listed chan listedStore // passes the result of a listing to watchStores
 

@@ -34,6 +34,9 @@ type servers []*candidate
 
 // dialServers connects to the usable servers of database.hostname. It fails if there is none.
 func (a *Archiver) dialServers(ctx context.Context) (servers, error) {
+	if err := a.reportDoubt(ctx); err != nil { // the server may no longer be rejected, or even listed
+		return nil, err
+	}
 	cfg := a.cfg
 	endpoints := []source.Endpoint{{Host: cfg.Source.Host, Port: cfg.Source.Port}}
 	if cfg.Source.List != nil {
@@ -72,10 +75,20 @@ func (a *Archiver) reportUnlogged(ctx context.Context, e source.Endpoint, cause 
 	if used, err := a.hasArchived(ctx, e, cause); !used {
 		return err
 	}
+	a.hasDoubt.Store(true)
+	a.archived.Store(e, false)
+	return a.reportDoubt(ctx)
+}
+
+// reportDoubt leaves the outputs unverified if a.hasDoubt is set. A failure keeps it set.
+func (a *Archiver) reportDoubt(ctx context.Context) error {
+	if a.cfg.MarkUnverified == nil || !a.hasDoubt.Swap(false) {
+		return nil
+	}
 	if err := a.cfg.MarkUnverified(ctx, "the binlog archive has segments from a server that now omits captured tables"); err != nil {
+		a.hasDoubt.Store(true)
 		return fmt.Errorf("leave the topics unverified: %w", err)
 	}
-	a.archived.Store(e, false)
 	return nil
 }
 

@@ -126,10 +126,16 @@ func TestReportUnlogged_MarksOncePerUse(t *testing.T) {
 	if calls != 0 || err != nil {
 		t.Fatalf("got %d marks and error %v for an unused server and another error", calls, err)
 	}
-	for i := range 3 {
-		if err := a.reportUnlogged(t.Context(), used, server.ErrUnlogged); (err != nil) != (i == 0) {
-			t.Errorf("call %d: got error %v", i, err)
-		}
+	if err := a.reportUnlogged(t.Context(), used, server.ErrUnlogged); err == nil {
+		t.Error("got no error from a failed report")
+	}
+	a.cfg.Source.List = &source.ServerList{} // the retry must not depend on the server
+	_, err = a.dialServers(t.Context())
+	if calls != 2 || err != nil {
+		t.Errorf("got %d calls and error %v, want a retry", calls, err)
+	}
+	if err := a.reportUnlogged(t.Context(), used, server.ErrUnlogged); err != nil {
+		t.Error(err)
 	}
 	if calls != 2 {
 		t.Errorf("got %d calls, want a failed one and its retry", calls)
