@@ -42,7 +42,7 @@ type topicUse struct {
 func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle {
 	removed := r.set.marks[Key{m.Output, Removed}].Obstacle.Remedy == ByDeletes
 	needsDeletes := traits.CanDelete && (m.Reason == Removed || m.Reason == Verify && (removed || m.Obstacle.Remedy == ByDeletes))
-	if needsDeletes && r.mayHaveNewKeys(m.Output) { // the command would delete the old keys of existing rows
+	if needsDeletes && r.mayHaveNewKeys(m.Output, traits) { // the command would delete the old keys of existing rows
 		needsDeletes = false
 		switch {
 		case m.Obstacle.Remedy != ByDeletes:
@@ -79,10 +79,23 @@ func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle
 }
 
 // mayHaveNewKeys reports whether a mark of an output, or a dismissed one, may have given rows other keys.
-// Only a verification knows whether a cascade reaches the key. The caller holds r.mu.
-func (r *Recorder) mayHaveNewKeys(o Output) bool {
+// Only a verification knows whether a cascade reaches the key. Unlisted DDL counts if no verification can
+// find its effects. The caller holds r.mu.
+func (r *Recorder) mayHaveNewKeys(o Output, traits Traits) bool {
+	if !traits.Comparable && r.set.marks[Key{o, Unverified}].Altered {
+		return true
+	}
 	return r.readGuard(note.Rekeyed, o) > 0 || r.readGuard(note.Moved, o) > 0 ||
 		slices.ContainsFunc(Reasons(), func(reason Reason) bool { return r.set.marks[Key{o, reason}].mayChangeKeys() })
+}
+
+// refreshDeletes describes again the marks whose remedy depends on mayHaveNewKeys. The caller holds r.mu.
+func (r *Recorder) refreshDeletes(o Output) {
+	for _, reason := range []Reason{Removed, Verify} {
+		if m, ok := r.set.marks[Key{o, reason}]; ok {
+			r.refresh(m)
+		}
+	}
 }
 
 func (m Mark) mayChangeKeys() bool { return m.KeyChanged || m.MayMoveKeys() }

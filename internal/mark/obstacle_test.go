@@ -95,6 +95,29 @@ func TestRemedy_DeletesNoOldKeysAlone(t *testing.T) {
 	}
 }
 
+func TestRemedy_DeletesAfterUnlistedDDL(t *testing.T) {
+	id := tableID("a")
+	removed, altered := Of(Removed, id), Cause{Reason: Unverified, Tables: []schema.ID{id}, Alters: true}
+	for isComparable, want := range map[bool]Remedy{true: ByDeletes, false: ByDismissal} {
+		for _, causes := range [][]Cause{{removed, altered}, {altered, removed}} {
+			r := routes{"a": {"a", Traits{Unverifiable: "filtered", CanDelete: true, Comparable: isComparable}}}.newRecorder(true)
+			for _, c := range causes {
+				r.Add(c, "cause")
+			}
+			key := Key{Output{Table: id}, Removed}
+			if got := r.set.marks[key].Remedy(); got != want {
+				t.Errorf("comparable %t: got %s, want %s", isComparable, got, want)
+			}
+			if _, err := r.Clear(t.Context(), Selector{Reason: Unverified, Through: r.set.serial}, "a dismissal"); err != nil {
+				t.Fatal(err)
+			}
+			if got := r.set.marks[key].Remedy(); got != ByDeletes {
+				t.Errorf("comparable %t: got %s after the doubt has ended, want %s", isComparable, got, ByDeletes)
+			}
+		}
+	}
+}
+
 func TestRemedy_KeepsObstacleAfterKeyChange(t *testing.T) {
 	for found, want := range map[Obstacle]Remedy{NeedsRebuild("reason", false): ByRebuild, {ExcludedSources, ByDeletes}: ByDismissal} {
 		r, o := routes{"a": {"a", Traits{CanDelete: true}}}.newRecorder(true), Output{Table: tableID("a")}

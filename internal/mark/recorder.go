@@ -181,10 +181,8 @@ func (r *Recorder) mark(marked []Output, m Mark, recurs bool) []Output {
 	if m.Reason == Source {
 		setGuard(r.locked(), note.Unproven, r.set.marks[m.Key])
 	}
-	for _, reason := range []Reason{Removed, Verify} { // their remedy depends on mayHaveNewKeys
-		if other, ok := r.set.marks[Key{m.Output, reason}]; ok && r.set.marks[m.Key].mayChangeKeys() {
-			r.refresh(other)
-		}
+	if merged := r.set.marks[m.Key]; merged.mayChangeKeys() || merged.Altered {
+		r.refreshDeletes(m.Output)
 	}
 	return append(marked, m.Output)
 }
@@ -295,6 +293,11 @@ func (r *Recorder) Clear(ctx context.Context, selected Selector, by string) (cle
 		r.setEntry(name, value)
 	}
 	r.clear(by, cleared)
+	for _, key := range cleared {
+		if key.Reason == Unverified {
+			r.refreshDeletes(key.Output)
+		}
+	}
 	r.mu.Unlock()
 	return cleared, r.Flush(ctx)
 }

@@ -151,12 +151,8 @@ func refuseHalfMove(s *Situation, d *Decision) (string, Remedy) {
 }
 
 // mayLackNewKeys reports whether rows may have moved to keys that have no record.
-// If the rows were not compared, unlisted DDL alone does not count, because the topic stays unverified.
 func (s *Situation) mayLackNewKeys() bool {
-	if s.Topic.KeysOnly {
-		return s.hasKnownMove()
-	}
-	return s.mayHaveMoved() && s.Found.Sum(Adds) > 0
+	return s.mayHaveMoved() && (s.Topic.KeysOnly || s.Found.Sum(Adds) > 0)
 }
 
 // refuseForeignRecords protects the records that may belong to another row or another producer.

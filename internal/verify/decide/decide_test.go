@@ -117,7 +117,7 @@ func TestDecide(t *testing.T) {
 	f("moved behind a filter", "refuse 0 0 0", "omit --marked", Counts{Extra: 3}, dismissed, inKey, overridden, keysOnly, deleteMarked)
 	f("not moved behind an override", "run 3 0 0", "", Counts{Extra: 3}, marked(mark.Cascade), inKey, overridden, deleteMarked)
 	f("altered behind an override", "refuse 0 0 0", "omit --marked", Counts{Extra: 3, Omitted: 3}, altered(), overridden, deleteMarked)
-	f("altered behind a filter", "run 3 0 0", "", Counts{Extra: 3}, altered(), overridden, keysOnly, deleteMarked)
+	f("altered behind a filter", "refuse 0 0 0", "omit --marked", Counts{Extra: 3}, altered(), overridden, keysOnly, deleteMarked)
 	f("moved, last resort", "run 3 0 0", "", Counts{Extra: 3, Omitted: 3}, marked(mark.Cascade), inKey, overridden, manual(Request{All: true, DeleteExtra: true}))
 	f("new keys, dismissed", "wait 3 3 0", "moved", Counts{Extra: 3, Omitted: 3}, func(s *Situation) { s.Dismissed.Keys = true })
 	f("renamed within a topic", "refuse 0 0 0", "keys have changed", Counts{Missing: 3}, rekeyed(mark.Incomplete), func(s *Situation) { s.Topic.OtherTables = true })

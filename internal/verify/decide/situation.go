@@ -111,11 +111,8 @@ func (s *Situation) movesKeys(m mark.Mark) bool {
 }
 
 // mayHaveMoved reports whether rows may have other keys than their records.
-func (s *Situation) mayHaveMoved() bool { return s.hasKnownMove() || s.hasMark(isAltered) }
-
-// hasKnownMove reports whether a mark, or a dismissed one, has a cause that is known to move keys.
-func (s *Situation) hasKnownMove() bool {
-	return s.Dismissed.Keys || (s.Dismissed.Cascade && s.Topic.CascadesToKey) || s.hasMark(s.movesKeys)
+func (s *Situation) mayHaveMoved() bool {
+	return s.Dismissed.Keys || (s.Dismissed.Cascade && s.Topic.CascadesToKey) || s.hasMark(s.movesKeys) || s.hasMark(isAltered)
 }
 
 // keepsFormerName reports whether the topic may have the table's rows under the keys of a former name.
