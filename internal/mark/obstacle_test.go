@@ -108,11 +108,12 @@ func TestRemedy_DeletesAfterUnlistedDDL(t *testing.T) {
 			if got := r.set.marks[key].Remedy(); got != want {
 				t.Errorf("comparable %t: got %s, want %s", isComparable, got, want)
 			}
-			if _, err := r.Clear(t.Context(), Selector{Reason: Unverified, Through: r.set.serial}, "a dismissal"); err != nil {
+			if _, err := r.Clear(t.Context(), Selector{Reason: Unverified, Through: r.set.serial}, Dismissal); err != nil {
 				t.Fatal(err)
 			}
-			if got := r.set.marks[key].Remedy(); got != ByDeletes {
-				t.Errorf("comparable %t: got %s after the doubt has ended, want %s", isComparable, got, ByDeletes)
+			r.refreshDeletes(key.Output)
+			if got := r.set.marks[key].Remedy(); got != want || r.DismissedMoves(key.Output).Keys == isComparable {
+				t.Errorf("comparable %t: got %s and %+v after a dismissal, want %s", isComparable, got, r.DismissedMoves(key.Output), want)
 			}
 		}
 	}

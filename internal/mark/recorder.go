@@ -293,11 +293,6 @@ func (r *Recorder) Clear(ctx context.Context, selected Selector, by string) (cle
 		r.setEntry(name, value)
 	}
 	r.clear(by, cleared)
-	for _, key := range cleared {
-		if key.Reason == Unverified {
-			r.refreshDeletes(key.Output)
-		}
-	}
 	r.mu.Unlock()
 	return cleared, r.Flush(ctx)
 }
