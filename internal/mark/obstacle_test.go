@@ -111,9 +111,8 @@ func TestRemedy_DeletesAfterUnlistedDDL(t *testing.T) {
 			if _, err := r.Clear(t.Context(), Selector{Reason: Unverified, Through: r.set.serial}, Dismissal); err != nil {
 				t.Fatal(err)
 			}
-			r.refreshDeletes(key.Output)
-			if got := r.set.marks[key].Remedy(); got != want || r.DismissedMoves(key.Output).Keys == isComparable {
-				t.Errorf("comparable %t: got %s and %+v after a dismissal, want %s", isComparable, got, r.DismissedMoves(key.Output), want)
+			if got := r.set.marks[key].Remedy(); got != ByDismissal || !r.DismissedMoves(key.Output).Keys {
+				t.Errorf("comparable %t: got %s and %+v after a dismissal, want a guard", isComparable, got, r.DismissedMoves(key.Output))
 			}
 		}
 	}

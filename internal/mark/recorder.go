@@ -293,6 +293,9 @@ func (r *Recorder) Clear(ctx context.Context, selected Selector, by string) (cle
 		r.setEntry(name, value)
 	}
 	r.clear(by, cleared)
+	for _, key := range cleared { // a dismissal may have set a guard
+		r.refreshDeletes(key.Output)
+	}
 	r.mu.Unlock()
 	return cleared, r.Flush(ctx)
 }

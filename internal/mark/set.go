@@ -171,7 +171,7 @@ func (s *Set) Remove(selected Selector, by string) Update {
 		if m.MayMoveKeys() {
 			setGuard(guards, note.Moved, m)
 		}
-		if m.KeyChanged || (m.Altered && m.Unverifiable != "") { // nothing has shown that the DDL kept the keys
+		if m.KeyChanged || m.Altered { // no verification has shown that the DDL kept the keys
 			setGuard(guards, note.Rekeyed, m)
 		}
 	}

@@ -97,7 +97,8 @@ var (
 	// assumes that keys may have moved, until an equal result.
 	Moved = newSerialGuard("moved")
 	// Rekeyed means that an operator has dismissed a mark whose cause may have changed the record keys. It
-	// has the same effect on a repair as a dismissed cascade.
+	// has the same effect on a repair as a dismissed cascade. Unlisted DDL is such a cause. A topic that
+	// cannot be compared keeps the guard until an initial snapshot into an empty topic.
 	Rekeyed = newSerialGuard("rekeyed")
 	// HistoryStart holds the time of the first start, or of the last one on a server that lacked the former
 	// position. A table with a new name is marked if its topic has older records. The stream waits for that
