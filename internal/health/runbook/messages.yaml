@@ -1101,6 +1101,10 @@
       remedy: >-
         The archiver is not running, and the store is unavailable. Repair the store before you act on a purge warning.
     - match:
+        - "cannot compare the position with the binlog archive"
+      remedy: >-
+        The connector continues, but leaves its topics [unverified](guides/marks.md#unverified-topics). Fix the cause that the error reports.
+    - match:
         - "segment … has disappeared"
       remedy: >-
         The store lost its newest segment. Check the mount or bucket. The archiver rereads what the connector needs, if the server still has it.
