@@ -165,9 +165,9 @@ type witnessSearch struct {
 	want      witness.Txn
 	tolerance witness.Tolerance
 
-	file    listedFile  // the server's file that was searched; it has no name if there is none
-	logged  witness.Txn // want as this binlog has it
-	offset  uint64      // the transaction's offset; 0 if it was not found
+	file   listedFile  // the server's file that was searched; it has no name if there is none
+	logged witness.Txn // want as this binlog has it
+	offset uint64      // the transaction's offset; 0 if it was not found
 	// A transaction neither matches nor differs if one copy has nothing to compare.
 	matches, differs bool
 }
