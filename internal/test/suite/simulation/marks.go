@@ -111,10 +111,12 @@ func (o *observer) explainsMark(s settings, key mark.Key) bool {
 	return false
 }
 
-// explainsUncompared reports whether a doubt is about a restore, and a server may have lost the evidence against one.
+// explainsUncompared reports whether a doubt is about a restore or a rebuilt replica, and a server may have lost
+// the evidence against one.
 func (o *observer) explainsUncompared(key mark.Key, cause string) bool {
 	purges := []string{"purge", "expire", "reload-replica", "restore", "failover"}
-	return key.Reason == mark.Unverified && strings.Contains(cause, "restore") && o.ledger.wasTouched(key.Output.Table.String(), purges)
+	isAboutHistory := strings.Contains(cause, "restore") || strings.Contains(cause, "the replica was rebuilt")
+	return key.Reason == mark.Unverified && isAboutHistory && o.ledger.wasTouched(key.Output.Table.String(), purges)
 }
 
 // parseMarks returns the marks that a markedMessage or an unverifiedMessage names.
