@@ -72,6 +72,8 @@ type KeyHazards struct {
 	Merged []int
 	// ZeroDate lists columns in which a [DatePattern] can write the zero date as a valid date.
 	ZeroDate []int
+	// Labels lists ENUM and SET columns with an empty or repeated label, which gives two values the same text.
+	Labels []int
 	// HexDefault lists text columns whose DEFAULT is published as an undecoded hex literal,
 	// because [Config.LegacyKeys] is set.
 	HexDefault []int
@@ -98,6 +100,9 @@ func (enc *Encoder) KeyHazards(t *schema.Table, added []int) (h KeyHazards) {
 		case rounded && c.Type == schema.TypeFloat, col.differsInSnapshot(c):
 			h.Snapshot = append(h.Snapshot, i)
 		}
+		if hasAmbiguousLabels(c) {
+			h.Labels = append(h.Labels, i)
+		}
 		if col.mergesZero {
 			h.ZeroDate = append(h.ZeroDate, i)
 		}
@@ -109,6 +114,12 @@ func (enc *Encoder) KeyHazards(t *schema.Table, added []int) (h KeyHazards) {
 	}
 	h.HexDefault = enc.keptHexDefaults(t)
 	return h
+}
+
+// hasAmbiguousLabels reports whether two values of c have the same text. That of the value 0 is empty.
+func hasAmbiguousLabels(c *schema.Column) bool {
+	labels := slices.Sorted(slices.Values(c.Members))
+	return slices.Contains(labels, "") || len(slices.Compact(labels)) < len(c.Members)
 }
 
 // differsInSnapshot reports whether a snapshot and the binlog stream may publish the same

@@ -243,12 +243,13 @@ func ExamineKeys(ctx context.Context, cfg config.Config, tables []*schema.Table)
 // keyFindings returns warnings about columns that can give one row two different record keys,
 // or two rows the same record key, and about unknown labels. There is one warning for each cause.
 func (f *CompatChecker) keyFindings(tables ...*schema.Table) (found []event.Finding) {
-	var snapshot, text, adjusted, merged, zero, defaults, labels []string
+	var snapshot, text, adjusted, merged, zero, ambiguous, defaults, labels []string
 	for _, t := range tables {
 		if t != nil && f.capture(t.ID) {
 			h := f.keyHazards(t)
 			snapshot, text, adjusted = appendColumnNames(snapshot, t, h.Snapshot), appendColumnNames(text, t, h.Text), appendColumnNames(adjusted, t, h.Adjusted)
 			merged, zero, defaults = appendColumnNames(merged, t, h.Merged), appendColumnNames(zero, t, h.ZeroDate), appendColumnNames(defaults, t, h.HexDefault)
+			ambiguous = appendColumnNames(ambiguous, t, h.Labels)
 			for i := range t.Columns {
 				if t.Columns[i].UnknownLabels {
 					labels = appendColumnNames(labels, t, []int{i})
@@ -272,6 +273,8 @@ func (f *CompatChecker) keyFindings(tables ...*schema.Table) (found []event.Find
 		"use a pattern with every field and fractional digit; for a TIMESTAMP, also add XXX or use a zone with a fixed offset")
 	add(zero, "two rows can have the same key, because the date converter can write a zero date as 1970-01-01 or as the default of these key columns",
 		"set cdcd.exact.values=true if these columns can hold zero dates")
+	add(ambiguous, "two rows can have the same key, because these key columns have an empty or repeated ENUM or SET label",
+		"give each label its own text, or choose other key columns in message.key.columns")
 	add(defaults, "the connector encodes record keys as cdcd 0.2 did, so the default value of these columns is published in hex instead of as text",
 		"set cdcd.key.compatibility=debezium; existing keys may then change or move to other partitions")
 	add(labels, "cannot read the real ENUM or SET labels of these columns; streamed changes have ? for each four-byte character, or stop the connector if the column is in a key",

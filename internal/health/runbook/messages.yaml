@@ -1257,7 +1257,7 @@
     - match:
         - "two rows can have the same key"
       remedy: >-
-        Set `enable.time.adjuster=false` if the columns can contain years below 100. With a date converter, use a [pattern](reference/date-converters.md#patterns) that keeps the whole value, and `cdcd.exact.values=true` for zero dates.
+        Set `enable.time.adjuster=false` if the columns can contain years below 100. With a date converter, use a [pattern](reference/date-converters.md#patterns) that keeps the whole value, and `cdcd.exact.values=true` for zero dates. Give each ENUM or SET label its own, non-empty text. While two rows share a key, deleting one removes the record of both, and only a [verification](guides/verify.md) notices that.
     - match:
         - "replaced the result of an ambiguous statement"
       remedy: >-
