@@ -128,9 +128,10 @@ func TestKeyWarnings_AfterDDL(t *testing.T) {
 	f("k TIMESTAMP(3) PRIMARY KEY", nil, dates("Europe/Berlin", "yyyy-MM-dd HH:mm:ss.SSSXXX")...)
 	f("k FLOAT PRIMARY KEY", nil)
 	f("k ENUM('a','b') PRIMARY KEY, v SET('','a')", nil)
-	for _, typ := range []string{"ENUM('','a')", "SET('a','')", "ENUM('a','b','a')"} {
-		f("k "+typ+" PRIMARY KEY", []string{"give each label its own text"})
+	for _, typ := range []string{"ENUM('','a')", "SET('a','')", "ENUM('a','b','a ')"} {
+		f("k "+typ+" PRIMARY KEY", []string{"give each label"})
 	}
+	f("k ENUM('','a') PRIMARY KEY", nil, "cdcd.exact.values", "true")
 	for typ, fix := range map[string]string{"TIMESTAMP(6)": differs, "FLOAT": differs, "JSON": always, "DOUBLE(8,2)": always} {
 		f("id INT PRIMARY KEY, k "+typ, []string{fix}, "message.key.columns", "d.t:k")
 		f("id INT PRIMARY KEY, k "+typ, []string{fix}, keyFrom("k")...)

@@ -3,9 +3,11 @@ package format
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"cdcd/event"
 	"cdcd/schema"
+	"cdcd/sink/format/internal/exact"
 	"cdcd/sink/shape"
 )
 
@@ -100,7 +102,7 @@ func (enc *Encoder) KeyHazards(t *schema.Table, added []int) (h KeyHazards) {
 		case rounded && c.Type == schema.TypeFloat, col.differsInSnapshot(c):
 			h.Snapshot = append(h.Snapshot, i)
 		}
-		if hasAmbiguousLabels(c) {
+		if enc.hasAmbiguousLabels(c) {
 			h.Labels = append(h.Labels, i)
 		}
 		if col.mergesZero {
@@ -116,10 +118,17 @@ func (enc *Encoder) KeyHazards(t *schema.Table, added []int) (h KeyHazards) {
 	return h
 }
 
-// hasAmbiguousLabels reports whether two values of c have the same text. That of the value 0 is empty.
-func hasAmbiguousLabels(c *schema.Column) bool {
-	labels := slices.Sorted(slices.Values(c.Members))
-	return slices.Contains(labels, "") || len(slices.Compact(labels)) < len(c.Members)
+// hasAmbiguousLabels reports whether two values of c have the same text. The value 0 is published as an
+// empty text, unless ExactValues rejects it in an ENUM.
+func (enc *Encoder) hasAmbiguousLabels(c *schema.Column) bool {
+	seen := map[string]bool{"": c.Type == schema.TypeSet || !enc.cfg.ExactValues}
+	for _, label := range exact.StoredLabels(c) {
+		if seen[label] {
+			return true
+		}
+		seen[label] = !c.UnknownLabels || !strings.Contains(label, "?")
+	}
+	return false
 }
 
 // differsInSnapshot reports whether a snapshot and the binlog stream may publish the same

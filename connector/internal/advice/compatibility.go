@@ -274,7 +274,7 @@ func (f *CompatChecker) keyFindings(tables ...*schema.Table) (found []event.Find
 	add(zero, "two rows can have the same key, because the date converter can write a zero date as 1970-01-01 or as the default of these key columns",
 		"set cdcd.exact.values=true if these columns can hold zero dates")
 	add(ambiguous, "two rows can have the same key, because these key columns have an empty or repeated ENUM or SET label",
-		"give each label its own text, or choose other key columns in message.key.columns")
+		"give each label its own, non-empty text, or choose other key columns in message.key.columns")
 	add(defaults, "the connector encodes record keys as cdcd 0.2 did, so the default value of these columns is published in hex instead of as text",
 		"set cdcd.key.compatibility=debezium; existing keys may then change or move to other partitions")
 	add(labels, "cannot read the real ENUM or SET labels of these columns; streamed changes have ? for each four-byte character, or stop the connector if the column is in a key",

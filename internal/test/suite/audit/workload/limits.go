@@ -17,7 +17,7 @@ var limits = []struct {
 	{"a repair needs InnoDB", func(s situation) bool { return s.after.Engine != "InnoDB" }},
 	{"a row image lacks a required column", situation.omitsRequiredColumn},
 	{"the key does not identify a row", situation.hasInexactKey},
-	{"two rows have the same key", situation.repeatsKey},
+	{"labels give two rows the same key", situation.repeatsKey},
 	{"no unique index covers a custom key", situation.hasUnenforcedKey},
 	{"a virtual column depends on the writer's session", situation.logsOtherVirtualValue},
 	{"a decimal has more digits than its column", situation.overflowsDecimal},
@@ -61,16 +61,14 @@ func (s situation) hasInexactKey() bool {
 // repeatsKey reports whether two rows have keys with the same text, as an empty label allows. cdcd warns
 // about such a column, and no topic can hold both rows.
 func (s situation) repeatsKey() bool {
-	names, rows := s.after.KeyColumns(), s.after.Rows
-	for i, row := range rows {
-		hasSameKey := func(other oracle.Row) bool {
-			return !slices.ContainsFunc(names, func(name string) bool { return row[name] != other[name] })
-		}
-		if names != nil && slices.ContainsFunc(rows[:i], hasSameKey) {
-			return true
-		}
+	names, keys := s.after.KeyColumns(), map[string]bool{}
+	if !s.anyColumn(func(c *sqlgen.Column) bool { return isKind(c, "enum", "set") && slices.Contains(names, c.Name) }) {
+		return false
 	}
-	return false
+	for _, row := range s.after.Rows {
+		keys[row.Identify(names)] = true
+	}
+	return len(keys) < len(s.after.Rows)
 }
 
 // hasUnenforcedKey reports whether several rows can have the same custom key. cdcd cannot verify such a topic,
