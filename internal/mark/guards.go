@@ -88,6 +88,12 @@ func (r *Recorder) Trust(o Output, through Serial) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.liftGuard(note.Unproven, o, through)
+}
+
+// TrustKeys records that no row had another key than its record, after the causes up to a serial.
+func (r *Recorder) TrustKeys(o Output, through Serial) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	r.liftGuard(note.Moved, o, through)
 	r.liftGuard(note.Rekeyed, o, through)
 }

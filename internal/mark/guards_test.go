@@ -57,3 +57,18 @@ func TestUnproven_OutlastsDismissalBeforeStart(t *testing.T) {
 		}
 	}
 }
+
+func TestDismissal_KeepsNewestGuard(t *testing.T) {
+	r, o := routes{"a": {topic: "a"}}.newRecorder(true), Output{Table: tableID("a")}
+	r.Add(Cause{Reason: Unverified, Outputs: []Output{o}, Alters: true}, "cause")
+	between := r.set.serial
+	r.Add(Cause{Reason: Values, Outputs: []Output{o}, KeyChanged: true}, "cause")
+	for _, reason := range []Reason{Values, Unverified} {
+		if _, err := r.Clear(t.Context(), Selector{Reason: reason, Through: math.MaxUint64}, Dismissal); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if r.TrustKeys(o, between); !r.DismissedMoves(o).Keys {
+		t.Error("a result from before the key change has lifted its guard")
+	}
+}

@@ -163,16 +163,20 @@ func (s *Set) Remove(selected Selector, by string) Update {
 	if selected.Reason == "" || selected.Reason == Verify { // another reason may have a cause of its own
 		u.Delete = s.matchUnverified(u.Delete, selected.Through)
 	}
+	raise := func(g guard, m Mark) { // a result that precedes a later cause must not lift its guard
+		m.Serial = max(m.Serial, Serial(g.Of(m.Output).Get(s)), Serial(g.Of(m.Output).Get(guards)))
+		setGuard(guards, g, m)
+	}
 	for _, d := range u.Delete {
 		m := s.marks[d.Key]
 		if m.MayLackRows() {
-			setGuard(guards, note.Omitted, m)
+			raise(note.Omitted, m)
 		}
 		if m.MayMoveKeys() {
-			setGuard(guards, note.Moved, m)
+			raise(note.Moved, m)
 		}
 		if m.KeyChanged || m.Altered { // no verification has shown that the DDL kept the keys
-			setGuard(guards, note.Rekeyed, m)
+			raise(note.Rekeyed, m)
 		}
 	}
 	return u

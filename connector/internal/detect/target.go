@@ -171,6 +171,7 @@ func (s *Start) clearEmptied(ctx context.Context, covers func(mark.Output) bool)
 	selected.Outputs, err = s.observer.selectEmpty(ctx, fixed)
 	for _, o := range selected.Outputs {
 		s.marks.Trust(o, math.MaxUint64)
+		s.marks.TrustKeys(o, math.MaxUint64)
 	}
 	for _, selected.Reason = range []mark.Reason{mark.Target, mark.Skipped} {
 		if err == nil && len(selected.Outputs) > 0 {

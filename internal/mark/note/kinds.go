@@ -94,7 +94,7 @@ var (
 	// Automatic repair then omits the rows without a record.
 	Omitted = newSerialGuard("omitted")
 	// Moved means that an operator has dismissed a cascade that may have updated rows. A repair still
-	// assumes that keys may have moved, until an equal result.
+	// assumes that keys may have moved, until an equal result without both retained keys and absent rows.
 	Moved = newSerialGuard("moved")
 	// Rekeyed means that an operator has dismissed a mark whose cause may have changed the record keys. It
 	// has the same effect on a repair as a dismissed cascade. Unlisted DDL is such a cause. A topic that

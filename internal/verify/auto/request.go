@@ -110,6 +110,9 @@ func (s *Scheduler) Record(v repair.Verified) {
 	if equal { // after the record, so that no write has neither guard
 		s.cfg.Marks.Trust(v.Output, v.Through)
 	}
+	if equal && (v.Absent == 0 || v.Retained == 0) { // a retained key may be the old key of an absent row
+		s.cfg.Marks.TrustKeys(v.Output, v.Through)
+	}
 	if equal && v.Absent == 0 {
 		s.cfg.Marks.Complete(v.Output, v.Through)
 	}

@@ -62,6 +62,22 @@ func playStep(t *testing.T, s *Scheduler, step string) {
 	}
 }
 
+func TestRecord_KeepsGuardOfMovedKeys(t *testing.T) {
+	for found, want := range map[repair.Summary]bool{{Absent: 1}: false, {Retained: 1}: false, {Absent: 1, Retained: 1}: true} {
+		s, a := New(Config{Marks: mark.NewRecorder(mark.Config{Scope: oneTopic{}, Logger: zap.NewNop()})}), outputNamed("a")
+		playStep(t, s, "tables=a")
+		s.cfg.Marks.Put(mark.Mark{Key: mark.Key{Output: a, Reason: mark.Values}, KeyChanged: true})
+		if _, err := s.cfg.Marks.Clear(t.Context(), mark.Selector{Through: math.MaxUint64}, mark.Dismissal); err != nil {
+			t.Fatal(err)
+		}
+		found.Verdict = repair.Equal
+		s.Record(repair.Verified{Summary: found, Output: a, Through: math.MaxUint64})
+		if got := s.cfg.Marks.DismissedMoves(a).Keys; got != want {
+			t.Errorf("%+v: got the guard %t, want %t", found, got, want)
+		}
+	}
+}
+
 func TestGuards_CheckOriginOfKeys(t *testing.T) {
 	const shared, otherDatabase = "may have shared the topic", "another database"
 	limit, _ := repair.ParseLimit(repair.DefaultLimit)
