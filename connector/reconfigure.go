@@ -201,6 +201,7 @@ func (r *reconfiguration) applyLists(ctx context.Context) error {
 		return err
 	}
 	if previous.Lists != next.Lists {
+		r.causes().EditLists()
 		if err := r.handleAddedTables(ctx, previous.Lists); err != nil {
 			return err
 		}

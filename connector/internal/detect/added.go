@@ -11,6 +11,7 @@ import (
 	"cdcd/connector/internal/routing"
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/mark"
+	"cdcd/internal/mark/note"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -97,6 +98,9 @@ func (s *Start) EditContracts(ctx context.Context, history publish.History) erro
 func (s *Start) filterUsed(ctx context.Context, outputs []mark.Output) ([]mark.Output, error) {
 	return s.observer.filterUsed(ctx, outputs, s.Tracker.Table, time.Time{})
 }
+
+// EditLists records that the stored foreign keys may lack those of an added table.
+func (s *Start) EditLists() { note.CascadeHorizon.Delete(s.marks) }
 
 // EditUnknown marks all outputs, because an edit may have added or moved any table.
 func (s *Start) EditUnknown() {
