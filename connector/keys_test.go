@@ -131,7 +131,7 @@ func TestKeyWarnings_AfterDDL(t *testing.T) {
 	for _, typ := range []string{"ENUM('','a')", "SET('a','')", "ENUM('a','b','a ')"} {
 		f("k "+typ+" PRIMARY KEY", []string{"give each label"})
 	}
-	f("k ENUM('','a') PRIMARY KEY", nil, "cdcd.exact.values", "true")
+	f("k ENUM('','a') PRIMARY KEY", []string{"give each label"}, "cdcd.exact.values", "true")
 	for typ, fix := range map[string]string{"TIMESTAMP(6)": differs, "FLOAT": differs, "JSON": always, "DOUBLE(8,2)": always} {
 		f("id INT PRIMARY KEY, k "+typ, []string{fix}, "message.key.columns", "d.t:k")
 		f("id INT PRIMARY KEY, k "+typ, []string{fix}, keyFrom("k")...)

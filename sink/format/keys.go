@@ -102,7 +102,7 @@ func (enc *Encoder) KeyHazards(t *schema.Table, added []int) (h KeyHazards) {
 		case rounded && c.Type == schema.TypeFloat, col.differsInSnapshot(c):
 			h.Snapshot = append(h.Snapshot, i)
 		}
-		if enc.hasAmbiguousLabels(c) {
+		if hasAmbiguousLabels(c) {
 			h.Labels = append(h.Labels, i)
 		}
 		if col.mergesZero {
@@ -118,10 +118,9 @@ func (enc *Encoder) KeyHazards(t *schema.Table, added []int) (h KeyHazards) {
 	return h
 }
 
-// hasAmbiguousLabels reports whether two values of c have the same text. The value 0 is published as an
-// empty text, unless ExactValues rejects it in an ENUM.
-func (enc *Encoder) hasAmbiguousLabels(c *schema.Column) bool {
-	seen := map[string]bool{"": c.Type == schema.TypeSet || !enc.cfg.ExactValues}
+// hasAmbiguousLabels reports whether two values of c have the same text. That of the value 0 is empty.
+func hasAmbiguousLabels(c *schema.Column) bool {
+	seen := map[string]bool{"": true}
 	for _, label := range exact.StoredLabels(c) {
 		if seen[label] {
 			return true
