@@ -151,6 +151,7 @@ func (r *reconfiguration) applyContracts(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	r.causes().EditCapture()
 	if err := r.causes().EditContracts(ctx, history); err != nil {
 		return err
 	}
@@ -201,7 +202,7 @@ func (r *reconfiguration) applyLists(ctx context.Context) error {
 		return err
 	}
 	if previous.Lists != next.Lists {
-		r.causes().EditLists()
+		r.causes().EditCapture()
 		if err := r.handleAddedTables(ctx, previous.Lists); err != nil {
 			return err
 		}

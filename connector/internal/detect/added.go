@@ -99,8 +99,8 @@ func (s *Start) filterUsed(ctx context.Context, outputs []mark.Output) ([]mark.O
 	return s.observer.filterUsed(ctx, outputs, s.Tracker.Table, time.Time{})
 }
 
-// EditLists records that the stored foreign keys may lack those of an added table.
-func (s *Start) EditLists() { note.CascadeHorizon.Delete(s.marks) }
+// EditCapture records that an edit may have added a table, whose foreign keys are not stored.
+func (s *Start) EditCapture() { note.CascadeHorizon.Delete(s.marks) }
 
 // EditUnknown marks all outputs, because an edit may have added or moved any table.
 func (s *Start) EditUnknown() {

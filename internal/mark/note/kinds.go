@@ -18,7 +18,7 @@ var (
 	// CascadeHorizon holds the position from which the stored keys are complete. A session that starts
 	// earlier, on another server, with a backlog or without this note moves the horizon to the end of the
 	// binlog after its first reads. The note is deleted when DDL adds an uncaptured ancestor, or an edit
-	// changes the table lists.
+	// changes the table lists or contracts.
 	CascadeHorizon = newNote(Rule{Prefix: "cascade-horizon", Role: State, Ends: Explicit, IfLost: Harmless}, asJSON[event.Position]())
 	// CascadeUnchecked means that a delete or update has preceded the horizon. Until the horizon, dropping
 	// any constraint marks the table and its descendants, as does a swap whose copy may have lost one, or
