@@ -13,7 +13,6 @@ import (
 	"cdcd/internal/test/env/fetch"
 	"cdcd/internal/test/env/kafkatest"
 	"cdcd/internal/test/oracle/known"
-	"cdcd/internal/test/oracle/mutant"
 	"cdcd/internal/test/suite/audit/workload"
 )
 
@@ -47,9 +46,6 @@ func TestAudit(t *testing.T) {
 	}
 	fetch.Command(t, "pt-online-schema-change")
 	binary := findBinary(t)
-	if os.Getenv("CDCD_IGNORE_HARMFUL_DDL") != "" {
-		binary = daemontest.BuildMutant(t, mutant.IgnoreHarmfulDDL)
-	}
 	a := &audit{binary: binary, kafka: kafkatest.Start(t, kafkatest.Config{}), switches: known.Load(t, workload.Faults()...), tally: newTally(), families: 40, rounds: 12}
 	switch {
 	case duration > 0:

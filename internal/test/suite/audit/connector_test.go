@@ -13,6 +13,7 @@ import (
 
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/wait"
+	"cdcd/internal/test/oracle/mutant"
 	"cdcd/internal/test/suite/audit/oracle"
 )
 
@@ -31,6 +32,9 @@ func findBinary(t *testing.T) string {
 	t.Helper()
 	if path := os.Getenv("CDCD_AUDIT_BINARY"); path != "" {
 		return path
+	}
+	if os.Getenv("CDCD_IGNORE_HARMFUL_DDL") != "" {
+		return daemontest.BuildMutant(t, mutant.IgnoreHarmfulDDL)
 	}
 	path, err := daemontest.Binary()
 	must(t, err)

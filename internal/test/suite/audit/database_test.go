@@ -101,8 +101,8 @@ func (d *database) showCreate(name, table string) string {
 func (d *database) rehearse(name string, t *oracle.Table, steps []scenario.Step) []*oracle.Table {
 	const stage = "rehearsal"
 	must(d.t, d.exec(d.unlogged, "CREATE DATABASE "+stage))
-	defer func() {
-		must(d.t, d.exec(d.unlogged, "DROP TEMPORARY TABLE IF EXISTS dumped; DROP DATABASE "+stage))
+	defer func() { // a strict sql_mode can reject a zero date in a definition
+		must(d.t, d.exec(d.unlogged, "SET sql_mode=''; DROP TEMPORARY TABLE IF EXISTS dumped; DROP DATABASE "+stage))
 	}()
 	var columns []string
 	for _, c := range slices.DeleteFunc(slices.Clone(t.Columns), sqlgen.Column.IsGenerated) {
