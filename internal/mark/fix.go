@@ -35,7 +35,8 @@ const (
 // Obstacle is the reason why an ordinary repair cannot end a mark. Storing one needs level 5.
 type Obstacle struct {
 	Reason string `json:"reason"`
-	// Remedy is ByDeletes, ByRebuild, ByDismissal, or "" for a snapshot if that can end the mark.
+	// Remedy is ByDeletes, ByRebuild, ByDismissal, or "" for a snapshot if that can end the mark. An
+	// [Unverified] mark has ByRepair, and no Reason, if a repair can rewrite the records that were incomparable.
 	Remedy Remedy `json:"remedy,omitempty"`
 }
 
@@ -85,6 +86,9 @@ func (m Mark) FixCommand(connector string) string {
 	name, table := message.ShellWord(connector), m.Output.Table.String()
 	switch m.Remedy() {
 	case ByRepair, ByRebuild, ByRestart, ByVerification:
+		if m.Reason == Unverified && m.Obstacle.Remedy == ByRepair {
+			return "cdcd verify " + name + " " + message.ShellWord(table) + " --repair"
+		}
 		if m.Reason == Unverified {
 			return "cdcd verify " + name + " " + message.ShellWord(table)
 		}

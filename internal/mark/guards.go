@@ -104,7 +104,7 @@ type Moves struct {
 	Keys    bool `json:"keys,omitempty"`    // see [Mark.KeyChanged]
 }
 
-// DismissedMoves covers the marks that an operator has dismissed, and Trust has not covered.
+// DismissedMoves covers the marks that an operator has dismissed, and TrustKeys has not covered.
 func (r *Recorder) DismissedMoves(o Output) Moves {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -118,6 +118,15 @@ func TestRemedy_DeletesAfterUnlistedDDL(t *testing.T) {
 	}
 }
 
+func TestFixCommand_RepairsIncomparableRecords(t *testing.T) {
+	r, o := routes{"a": {topic: "a"}}.newRecorder(true), Output{Table: tableID("a")}
+	r.Add(Cause{Reason: Unverified, Outputs: []Output{o}, Alters: true}, "cause")
+	r.SetObstacles(o, r.set.serial, map[Reason]Obstacle{Unverified: {Remedy: ByRepair}})
+	if got, want := r.List()[0].FixCommand("shop"), "cdcd verify shop "+o.Table.String()+" --repair"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestRemedy_KeepsObstacleAfterKeyChange(t *testing.T) {
 	for found, want := range map[Obstacle]Remedy{NeedsRebuild("reason", false): ByRebuild, {ExcludedSources, ByDeletes}: ByDismissal} {
 		r, o := routes{"a": {"a", Traits{CanDelete: true}}}.newRecorder(true), Output{Table: tableID("a")}

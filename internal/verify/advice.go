@@ -104,6 +104,9 @@ func (r *Result) findObstacles(marks []mark.Mark) map[mark.Reason]mark.Obstacle 
 				continue
 			}
 			o = mark.Obstacle{Reason: kept, Remedy: mark.ByDismissal} // another verification would have the same result
+			if remedy == decide.Repair && r.Repaired == 0 && r.RepairRefused == "" && m.Altered {
+				o = mark.Obstacle{Remedy: mark.ByRepair}
+			}
 		case o.Reason == "":
 			continue
 		case o.Remedy == "" && m.Reason == mark.Removed && t.CanDelete && t.Refusal != "" && (t.KeysOnly || !listed):

@@ -46,6 +46,8 @@ func SummarizeUnverified(connector string, set *mark.Set) *UnverifiedSummary {
 	s := &UnverifiedSummary{group, "cdcd marks dismiss " + name + " --reason unverified", next.Refusal()}
 	if steps := next.Steps(connector); len(steps) > 0 {
 		s.Fix = steps[0].Command
+	} else if next.Obstacle.Remedy == mark.ByRepair {
+		s.Fix = next.FixCommand(connector)
 	} else if next.Remedy() == mark.ByVerification {
 		s.Fix = "cdcd verify " + name + " --unverified"
 	}
