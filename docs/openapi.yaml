@@ -505,8 +505,8 @@ components:
         unverifiable: {type: string, description: Why cdcd verify cannot repair the topic}
         obstacle:
           type: object
-          description: Why an ordinary repair cannot end the mark (since 0.5)
-          properties: {reason: {type: string}, remedy: {type: string, enum: [delete-extra, rebuild, dismissal]}}
+          description: Why an ordinary repair cannot end the mark, or that an unverified topic needs one (since 0.5)
+          properties: {reason: {type: string}, remedy: {type: string, enum: [delete-extra, rebuild, dismissal, repair]}}
         steps: {type: array, description: What must precede fix (since 0.5), items: {type: object, properties: {text: {type: string}, command: {type: string}}}}
         fix: {type: string, description: The shell command that repairs or dismisses it}
         waits: {type: boolean, description: The repair waits for the approval that fix gives (since 0.5)}

@@ -86,8 +86,8 @@ func (m Mark) FixCommand(connector string) string {
 	name, table := message.ShellWord(connector), m.Output.Table.String()
 	switch m.Remedy() {
 	case ByRepair, ByRebuild, ByRestart, ByVerification:
-		if m.Reason == Unverified && m.Obstacle.Remedy == ByRepair {
-			return "cdcd verify " + name + " " + message.ShellWord(table) + " --repair"
+		if m.Reason == Unverified && m.Obstacle.Remedy == ByRepair { // naming the table would delete its retained keys
+			return "cdcd verify " + name + " --unverified --repair"
 		}
 		if m.Reason == Unverified {
 			return "cdcd verify " + name + " " + message.ShellWord(table)

@@ -122,7 +122,7 @@ func TestFixCommand_RepairsIncomparableRecords(t *testing.T) {
 	r, o := routes{"a": {topic: "a"}}.newRecorder(true), Output{Table: tableID("a")}
 	r.Add(Cause{Reason: Unverified, Outputs: []Output{o}, Alters: true}, "cause")
 	r.SetObstacles(o, r.set.serial, map[Reason]Obstacle{Unverified: {Remedy: ByRepair}})
-	if got, want := r.List()[0].FixCommand("shop"), "cdcd verify shop "+o.Table.String()+" --repair"; got != want {
+	if got, want := r.List()[0].FixCommand("shop"), "cdcd verify shop --unverified --repair"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

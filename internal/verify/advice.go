@@ -100,11 +100,11 @@ func (r *Result) findObstacles(marks []mark.Mark) map[mark.Reason]mark.Obstacle 
 		t, listed := &r.situation.Topic, o.Reason == r.listedRefusal
 		switch {
 		case !m.Reason.IsDamage():
-			if len(marks) > 1 || kept == "" || r.SetsMark() || r.IsTransient() {
+			if len(marks) > 1 || kept == "" || r.SetsMark() || (r.IsTransient() && !r.rewritten) {
 				continue
 			}
 			o = mark.Obstacle{Reason: kept, Remedy: mark.ByDismissal} // another verification would have the same result
-			if remedy == decide.Repair && r.Repaired == 0 && r.RepairRefused == "" && m.Altered {
+			if remedy == decide.Repair && !r.rewritten && r.RepairRefused == "" && m.Altered {
 				o = mark.Obstacle{Remedy: mark.ByRepair}
 			}
 		case o.Reason == "":

@@ -60,6 +60,8 @@ func (v *verifier) repairTask(ctx context.Context, t task) (err error) {
 	}
 	t.result.Resumed = before.Resumed
 	t.result.Repaired = min(queue.written, max(0, found-t.result.Counts.Total()))
+	remaining := &t.result.situation.Found
+	t.result.rewritten = queue.written >= before.Repairable && remaining[decide.Incomparable] > 0 && remaining[decide.Unsettled] == 0
 	// A key that has no refusal was skipped, as during a long transaction.
 	t.result.transient = t.result.transient || t.result.Repairable > 0 && (queue.refusal == "" || queue.transient)
 	t.result.RepairRefused = cmp.Or(queue.refusal, t.result.RepairRefused)

@@ -111,6 +111,7 @@ type Result struct {
 	listedRefusal string
 	flags         runFlags
 	transient     bool // a finding depends on the timing of this run
+	rewritten     bool // the repair wrote every key, and some records are still incomparable
 }
 
 // LiveKeys returns the number of keys in the topic.

@@ -40,6 +40,9 @@ func Fix(m status.Mark) []mark.Step {
 	if !m.Reason.IsDamage() {
 		refusal, action = "cdcd cannot verify it ("+m.Refusal()+")", "Verify it"
 	}
+	if m.Obstacle.Remedy == mark.ByRepair {
+		action = "Repair it"
+	}
 	var text string
 	switch remedy := m.Remedy(); {
 	case len(m.Steps) > 0 && remedy == mark.ByDismissal:
