@@ -98,8 +98,8 @@ func (o *observer) explainsMark(s settings, key mark.Key) bool {
 	case key.Reason == mark.Verify:
 		wasFiltered := had("touch") && o.trace.occurred("option", "drops=filtered") && s["drops"] != "filtered"
 		return o.ledger.mayLackChanges(table, topicOf(s, key.Output)) || o.trace.occurred("option", "drops=updates") || wasFiltered
-	case key.Reason == mark.Source: // in the schema history, a table that an edit has removed looks dropped
-		return had(unfingerprinted) && had("added") && o.trace.occurred("effect", "tracking-edited")
+	case key.Reason == mark.Source: // without a comparable position, an added table that the history lacks looks restored
+		return had(unfingerprinted, "purge", "expire", "reload-replica") && had("added") && o.trace.occurred("effect", "tracking-edited")
 	case key.Reason == mark.Removed: // the connector may have missed the creation of the copy
 		return o.trace.occurred("effect", "hidden-undo") && had("swap")
 	case key.Reason == mark.Replaced: // the connector may have missed or doubted the rename that freed the name
