@@ -82,6 +82,8 @@ func TestPrefetch_LockWaitEndsView(t *testing.T) {
 		_, err := new(throttledRun).readView(ctx, Config{
 			Progress: beginning("a", "b").WithView(event.View{}, nil), Tables: []Table{{Table: of("a")}, {Table: of("b")}},
 			Sessions: []Session{s, s}, Renew: time.Minute,
+			// The other worker may plan a table before the failed prefetch cancels it.
+			Same: func(*schema.Table, string) (bool, error) { return true, nil },
 		})
 		if !errors.Is(err, ErrOld) {
 			t.Errorf("got %v, want %v", err, ErrOld)
