@@ -16,7 +16,7 @@ import (
 // databases. It says so, and goes on: what is written to it directly is published.
 func TestGaps_Live(t *testing.T) {
 	t.Parallel()
-	p := pair{t: t, source: mysqltest.Shared(t, mysqltest.MariaDB1011)}
+	p := pair{t: t, source: mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Own())}
 	p.replica = mysqltest.Start(t, mysqltest.MariaDB1011, mysqltest.Flags("--server-id=2", "--binlog-ignore-db=ignored"))
 	db := p.source.Database(t)
 	const columns = " (id INT PRIMARY KEY)"
