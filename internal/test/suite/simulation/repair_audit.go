@@ -111,7 +111,8 @@ func auditDeletes(w *world, topic, table string) {
 	limit, isLimited := map[string]int64{"default": 10, "0": 0}[w.cluster.settings["max-deletes"]]
 	limit *= int64(1 + w.trace.times("action", "lose-data-dir", "restore-data-dir", "downtime")) // raft holds the count for a day
 	if w.trace.occurred("option", "explained-deletes=on") {                                      // those deletes need no approval
-		limit += int64(keyRange * w.ledger.countTouches(table, "truncate"))
+		clusters := 1 + w.trace.times("action", "switch-kafka") // a copy may lack the deletes of its source
+		limit += int64(keyRange * clusters * w.ledger.countTouches(table, "truncate"))
 	}
 	if approved := w.repairs.approvedDeletes(topic); isLimited && total > limit+approved {
 		w.trace.violate("too many deletes", "repairs deleted %d keys of topic %s, with a limit of %d and %d approved", total, topic, limit, approved)
