@@ -22,7 +22,7 @@ type Remedy string
 
 // The remedies.
 const (
-	ByRepair    Remedy = "repair"       // cdcd verify --marked --repair
+	ByRepair    Remedy = "repair"       // cdcd verify --repair, with --marked or --unverified
 	ByDeletes   Remedy = "delete-extra" // cdcd verify --repair --delete-extra
 	ByRebuild   Remedy = "rebuild"      // deleting the topic, and then a repair
 	ByRestart   Remedy = "restart"      // a restart that reads the table's definition, and then a repair
@@ -55,7 +55,7 @@ func (m Mark) Remedy() Remedy {
 	case m.Unverifiable == UnknownDefinition:
 		return ByRestart
 	case m.Reason == Unverified && m.Refusal() == "":
-		return ByVerification
+		return cmp.Or(m.Obstacle.Remedy, ByVerification)
 	case m.Reason == Unverified:
 		return ByDismissal
 	case m.Unverifiable == "" && m.Obstacle == Obstacle{}:
@@ -84,15 +84,15 @@ func (m Mark) Refusal() string { return cmp.Or(m.Unverifiable, m.Obstacle.Reason
 // FixCommand returns the shell command that ends the mark, after any [Mark.Steps].
 func (m Mark) FixCommand(connector string) string {
 	name, table := message.ShellWord(connector), m.Output.Table.String()
-	switch m.Remedy() {
+	switch remedy := m.Remedy(); remedy {
 	case ByRepair, ByRebuild, ByRestart, ByVerification:
-		if m.Reason == Unverified && m.Obstacle.Remedy == ByRepair { // naming the table would delete its retained keys
+		switch {
+		case m.Reason != Unverified:
+			return "cdcd verify " + name + " --marked --repair"
+		case remedy == ByRepair: // naming the table would delete its retained keys
 			return "cdcd verify " + name + " --unverified --repair"
 		}
-		if m.Reason == Unverified {
-			return "cdcd verify " + name + " " + message.ShellWord(table)
-		}
-		return "cdcd verify " + name + " --marked --repair"
+		return "cdcd verify " + name + " " + message.ShellWord(table)
 	case ByDeletes:
 		return "cdcd verify " + name + " " + message.ShellWord(table) + " --marked --repair --delete-extra"
 	case BySnapshot:

@@ -40,9 +40,6 @@ func Fix(m status.Mark) []mark.Step {
 	if !m.Reason.IsDamage() {
 		refusal, action = "cdcd cannot verify it ("+m.Refusal()+")", "Verify it"
 	}
-	if m.Obstacle.Remedy == mark.ByRepair {
-		action = "Repair it"
-	}
 	var text string
 	switch remedy := m.Remedy(); {
 	case len(m.Steps) > 0 && remedy == mark.ByDismissal:
@@ -59,8 +56,10 @@ func Fix(m status.Mark) []mark.Step {
 		return steps
 	case m.Waits:
 		text = "Approve its repair:"
-	case remedy == mark.ByRepair, remedy == mark.ByVerification:
-		text = action + ":"
+	case remedy == mark.ByRepair:
+		text = "Repair it:"
+	case remedy == mark.ByVerification:
+		text = "Verify it:"
 	case !m.Reason.IsDamage():
 		text = refusal + ". Dismiss it:"
 	case remedy == mark.ByDeletes:

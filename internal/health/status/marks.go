@@ -36,7 +36,7 @@ func addFix(connector string, m mark.Mark, writers repair.Writers) Mark {
 // OfferApprovals replaces the command of each mark whose repair waits for approval.
 func OfferApprovals(connector string, marks []Mark, set *mark.Set) {
 	for i, m := range marks {
-		if m.Remedy() == mark.ByRepair && set.RepairWaits(m.Output) {
+		if m.Reason.IsDamage() && m.Remedy() == mark.ByRepair && set.RepairWaits(m.Output) {
 			marks[i].Fix, marks[i].Waits = "cdcd marks approve "+message.ShellWord(connector), true
 		}
 	}

@@ -44,11 +44,12 @@ func SummarizeUnverified(connector string, set *mark.Set) *UnverifiedSummary {
 	}
 	name := message.ShellWord(connector)
 	s := &UnverifiedSummary{group, "cdcd marks dismiss " + name + " --reason unverified", next.Refusal()}
-	if steps := next.Steps(connector); len(steps) > 0 {
+	switch steps := next.Steps(connector); {
+	case len(steps) > 0:
 		s.Fix = steps[0].Command
-	} else if next.Obstacle.Remedy == mark.ByRepair {
+	case next.Remedy() == mark.ByRepair:
 		s.Fix = next.FixCommand(connector)
-	} else if next.Remedy() == mark.ByVerification {
+	case next.Remedy() == mark.ByVerification:
 		s.Fix = "cdcd verify " + name + " --unverified"
 	}
 	return s
@@ -56,7 +57,7 @@ func SummarizeUnverified(connector string, set *mark.Set) *UnverifiedSummary {
 
 // precedes orders unverified outputs by their remedies, and then from new to old.
 func precedes(a, b mark.Mark) bool {
-	for _, remedy := range []mark.Remedy{mark.ByVerification, mark.ByRestart} {
+	for _, remedy := range []mark.Remedy{mark.ByVerification, mark.ByRepair, mark.ByRestart} {
 		if first := a.Remedy() == remedy; first != (b.Remedy() == remedy) {
 			return first
 		}
