@@ -47,7 +47,7 @@ func newChecker() checker {
 
 func (c *checker) Topic(table string) *oracle.Topic {
 	if c.topics[table] == nil {
-		c.topics[table] = &oracle.Topic{}
+		c.topics[table] = &oracle.Topic{FollowsMoves: ignoresHarmfulDDL()}
 	}
 	return c.topics[table]
 }

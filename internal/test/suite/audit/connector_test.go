@@ -33,7 +33,7 @@ func findBinary(t *testing.T) string {
 	if path := os.Getenv("CDCD_AUDIT_BINARY"); path != "" {
 		return path
 	}
-	if os.Getenv("CDCD_IGNORE_HARMFUL_DDL") != "" {
+	if ignoresHarmfulDDL() {
 		return daemontest.BuildMutant(t, mutant.IgnoreHarmfulDDL)
 	}
 	path, err := daemontest.Binary()
@@ -259,3 +259,6 @@ func splitWords(command string) []string {
 	}
 	return words
 }
+
+// ignoresHarmfulDDL reports whether cdcd is built without the marks for DDL.
+func ignoresHarmfulDDL() bool { return os.Getenv("CDCD_IGNORE_HARMFUL_DDL") != "" }

@@ -128,6 +128,47 @@ func TestChecks_RepairsOfInexactValues(t *testing.T) {
 	}
 }
 
+func TestChecks_EarlierEncoding(t *testing.T) {
+	r, err := Debezium.Parse([]byte(`{"payload":{"id":1}}`), []byte(`{"payload":{"after":{"id":1,"v":"Bw=="}},
+		"schema":{"fields":[{"field":"after","fields":[{"field":"v","name":"org.apache.kafka.connect.data.Decimal"}]}]}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for want, table := range map[Outcome]*Table{
+		Right: newTable(Debezium, "decimal(12,0)", "1:7"), Inexact: newTable(Debezium, "double", "1:7"), Different: newTable(Debezium, "double", "1:8"),
+	} {
+		var tp Topic
+		tp.Apply(r)
+		if compared := tp.Compare(table); len(compared.find(want)) != 1 {
+			t.Errorf("got %+v, want %s", compared.keys, want)
+		}
+	}
+}
+
+func TestChecks_MovedKey(t *testing.T) {
+	for _, c := range []struct {
+		follows bool
+		rows    []string // after each statement
+		differs bool
+	}{
+		{true, []string{"2:6 3:5", "2:6 3:5", "2:6 4:5"}, false},
+		{false, []string{"2:6 3:5"}, true},
+		{true, []string{"1:5 2:6 3:5"}, true},
+		{true, []string{"2:6 3:5 4:5"}, true},
+		{true, []string{"2:6", "2:6 3:5"}, true},
+	} {
+		tp := &Topic{FollowsMoves: c.follows}
+		publish(t, tp, "~1:5 2:6")
+		compared := tp.Compare(newTable(Init, "int", "1:5 2:6"))
+		for _, rows := range c.rows {
+			compared = tp.Compare(newTable(Init, "int", rows))
+		}
+		if compared.Differs() != c.differs {
+			t.Errorf("%+v: %s", c, compared)
+		}
+	}
+}
+
 func TestChecks_ReplacedColumn(t *testing.T) {
 	id, w := sqlgen.Column{Name: "id", DataType: "int"}, sqlgen.Column{Name: "w", DataType: "int", Nullable: true}
 	for want, versions := range map[Outcome][][]sqlgen.Column{Inexact: {{id, w}}, Right: {{id}, {id, w}}} {

@@ -8,6 +8,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
+
+	"cdcd/internal/test/env/sqlgen"
 )
 
 // Record is a parsed change event or tombstone.
@@ -55,14 +58,24 @@ func (f Format) unmarshal(text []byte, s *schema, payload any) error {
 
 func (im image) names() []string { return slices.Sorted(maps.Keys(im.fields)) }
 
+// encoding returns the encoding that the record's schema declares for a column, or else the current one.
+func (im image) encoding(f Format, c *sqlgen.Column) Encoding {
+	s := im.schema.field(c.Name)
+	if kind := declaredKinds[cmp.Or(s.Name, s.Type)]; kind != "" {
+		return Encoding{kind, s.Parameters.Scale}
+	}
+	return f.Encoding(c)
+}
+
+// hasEarlierEncoding reports whether the schema of a value declares a kind that its column no longer has.
+func (im image) hasEarlierEncoding(f Format, c *sqlgen.Column) bool {
+	return im.fields[c.Name] != nil && !strings.Contains(f.Encoding(c).kind, im.encoding(f, c).kind) // as in "boolean or integer"
+}
+
 // decodeField returns false, and a text that equals no stored value, unless the field parses as a column of t.
 func (im image) decodeField(t *Table, name string) (string, bool) {
 	if c := t.Column(name); c != nil {
-		e, s := t.Format.Encoding(c), im.schema.field(name)
-		if kind := declaredKinds[cmp.Or(s.Name, s.Type)]; kind != "" {
-			e = Encoding{kind, s.Parameters.Scale}
-		}
-		if text, ok := e.decode(im.fields[name]); ok {
+		if text, ok := im.encoding(t.Format, c).decode(im.fields[name]); ok {
 			return text, true
 		}
 	}

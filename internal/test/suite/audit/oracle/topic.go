@@ -9,11 +9,18 @@ import (
 
 // Topic holds the records that compaction would keep. The zero value is an empty topic.
 type Topic struct {
+	// FollowsMoves lets a row whose last record has expired get another key. A verification cannot see
+	// that, so it is for the build without marks for DDL.
+	FollowsMoves bool
+
 	live   map[slot]*Record
 	starts map[int32]int64 // the first offset of each partition that has not expired
 
 	columns  []string // those of the last comparison
 	replaced []string // the columns that disappeared while others appeared
+
+	keys  map[string]result // those of the last comparison
+	moved map[string]bool   // the new keys of rows whose last records have expired
 }
 
 // slot is the unit of compaction.
@@ -56,7 +63,7 @@ type Outcome string
 // The first three outcomes are not differences.
 const (
 	Right     Outcome = "right"
-	Inexact   Outcome = "inexact" // right, apart from values that the format does not preserve, or that may have been renamed
+	Inexact   Outcome = "inexact" // right, apart from values that the format does not preserve, that have an earlier encoding, or that may have been renamed
 	Expired   Outcome = "expired" // retention has deleted the row's last record
 	Missing   Outcome = "missing"
 	Extra     Outcome = "extra"
@@ -105,13 +112,36 @@ func (tp *Topic) Compare(t *Table) Comparison {
 			c.keys[key] = result{outcome: Duplicate}
 		case len(records[key]) == 1:
 			c.keys[key] = tp.compareRow(t, row, records[key][0])
-		case expired[key]:
+		case expired[key], tp.moved[key]:
 			c.keys[key] = result{outcome: Expired}
 		default:
 			c.keys[key] = result{outcome: Missing}
 		}
 	}
+	if tp.FollowsMoves {
+		tp.followMoves(c, expired)
+	}
 	return c
+}
+
+// followMoves changes the new missing keys to Expired, if as many rows with an expired record have disappeared.
+func (tp *Topic) followMoves(c Comparison, expired map[string]bool) {
+	gone := 0
+	for key := range tp.keys {
+		if _, remains := c.keys[key]; !remains && (expired[key] || tp.moved[key]) {
+			gone++
+		}
+	}
+	added := slices.DeleteFunc(c.find(Missing), func(key string) bool { return tp.keys[key].outcome != "" })
+	if len(added) <= gone {
+		for _, key := range added {
+			c.keys[key] = result{outcome: Expired}
+		}
+	}
+	tp.keys, tp.moved = c.keys, map[string]bool{}
+	for _, key := range c.find(Expired) {
+		tp.moved[key] = !expired[key]
+	}
 }
 
 // chooseKey returns the key columns. An edit of them changes nothing for consumers until a record has the new key.
@@ -159,6 +189,8 @@ func (tp *Topic) compareRow(t *Table, stored Row, r *Record) result {
 		case want == got && c.DataType == "float" && hasExcessDigits(after.fields[c.Name]):
 			outcome = Inexact
 		case want == got && isBoolean(after.fields[c.Name]) && !strings.HasPrefix(t.Format.Encoding(&c).kind, "boolean"):
+			outcome = Inexact
+		case want == got && after.hasEarlierEncoding(t.Format, &c):
 			outcome = Inexact
 		case want == got:
 		case t.Format.approximates(&c, stored[c.Name], published[c.Name]):
