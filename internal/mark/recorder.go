@@ -168,7 +168,10 @@ func (r *Recorder) mark(marked []Output, m Mark, recurs bool) []Output {
 	if old.Cause == HidingEdit || (known && m.Cause == LostNote) {
 		m.Cause = old.Cause
 	}
-	m.Unverifiable, m.Obstacle = cmp.Or(m.Unverifiable, old.Unverifiable), cmp.Or(m.Obstacle, old.Obstacle)
+	m.Unverifiable = cmp.Or(m.Unverifiable, old.Unverifiable)
+	if m.Reason.IsDamage() { // a new doubt needs a new verification
+		m.Obstacle = cmp.Or(m.Obstacle, old.Obstacle)
+	}
 	if recurs && known && r.repeated[m.Key] && old.Snapshot == "" && (m.OnlyRemoves || !old.OnlyRemoves) {
 		m.Topic, m.Dropped = old.Topic, old.Dropped
 		r.put(m, false)
