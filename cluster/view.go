@@ -206,7 +206,7 @@ func buildConnectorView(s *offsets.State, name string, r Report, writers repair.
 	c := ConnectorView{
 		Target: s.Target(name).String(), Node: p.Node, Generation: p.Generation, Session: s.Session(name).ID, Revision: s.Revision(name), Rested: s.Rested(name),
 		N: offset.N, LagSeconds: -1, ReportAge: r.age.Seconds(), Marks: status.SummarizeMarks(name, s.Marks(name), writers), DeadLetters: offset.DeadLetterTotal,
-		Unverified: status.SummarizeUnverified(name, s.Marks(name)),
+		Unverified: status.SummarizeUnverified(name, s.Marks(name), writers),
 	}
 	if !offset.Position.IsZero() {
 		c.Position = offset.Position.String()

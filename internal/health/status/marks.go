@@ -25,7 +25,7 @@ type Mark struct {
 // addFix chooses the command that clears m. Other connectors can start or stop writing to its topic at
 // any time, so that refusal is not stored.
 func addFix(connector string, m mark.Mark, writers repair.Writers) Mark {
-	if m.Unverifiable == "" && m.Reason.IsDamage() {
+	if m.Unverifiable == "" && (m.Reason.IsDamage() || m.Remedy() == mark.ByRepair) {
 		m.Unverifiable = writers.ExplainShared(connector, m.Topic)
 	}
 	fixed := Mark{Mark: m, Fix: m.FixCommand(connector), Steps: m.Steps(connector)}

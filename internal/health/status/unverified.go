@@ -3,6 +3,7 @@ package status
 import (
 	"cdcd/internal/base/message"
 	"cdcd/internal/mark"
+	"cdcd/internal/verify/repair"
 )
 
 // UnverifiedSummary describes the unverified outputs of a connector that have no mark. Its size does
@@ -17,7 +18,7 @@ type UnverifiedSummary struct {
 }
 
 // SummarizeUnverified is like [SummarizeMarks] for the unverified outputs.
-func SummarizeUnverified(connector string, set *mark.Set) *UnverifiedSummary {
+func SummarizeUnverified(connector string, set *mark.Set, writers repair.Writers) *UnverifiedSummary {
 	var marked map[mark.Output]bool
 	var next mark.Mark // the one whose remedy comes first
 	group := MarkGroup{Reason: mark.Unverified}
@@ -31,6 +32,9 @@ func SummarizeUnverified(connector string, set *mark.Set) *UnverifiedSummary {
 		if marked[m.Output] {
 			continue
 		}
+		if m.Remedy() == mark.ByRepair {
+			m.Unverifiable = writers.ExplainShared(connector, m.Topic)
+		}
 		if group.Count == 0 || precedes(m, next) {
 			next = m
 		}
@@ -40,7 +44,7 @@ func SummarizeUnverified(connector string, set *mark.Set) *UnverifiedSummary {
 		return nil
 	}
 	for i, m := range group.Newest {
-		group.Newest[i] = addFix(connector, m.Mark, nil)
+		group.Newest[i] = addFix(connector, m.Mark, writers)
 	}
 	name := message.ShellWord(connector)
 	s := &UnverifiedSummary{group, "cdcd marks dismiss " + name + " --reason unverified", next.Refusal()}
