@@ -89,8 +89,8 @@ func (m Mark) FixCommand(connector string) string {
 		switch {
 		case m.Reason != Unverified:
 			return "cdcd verify " + name + " --marked --repair"
-		case remedy == ByRepair: // naming the table would delete its retained keys
-			return "cdcd verify " + name + " --unverified --repair"
+		case remedy == ByRepair: // the table's retained keys are deleted without --unverified
+			return "cdcd verify " + name + " " + message.ShellWord(table) + " --unverified --repair"
 		}
 		return "cdcd verify " + name + " " + message.ShellWord(table)
 	case ByDeletes:

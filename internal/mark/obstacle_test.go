@@ -122,8 +122,20 @@ func TestFixCommand_RepairsIncomparableRecords(t *testing.T) {
 	r, o := routes{"a": {topic: "a"}}.newRecorder(true), Output{Table: tableID("a")}
 	r.Add(Cause{Reason: Unverified, Outputs: []Output{o}, Alters: true}, "cause")
 	r.SetObstacles(o, r.set.serial, map[Reason]Obstacle{Unverified: {Remedy: ByRepair}})
-	if got, want := r.List()[0].FixCommand("shop"), "cdcd verify shop --unverified --repair"; got != want {
+	if got, want := r.List()[0].FixCommand("shop"), "cdcd verify shop d.a --unverified --repair"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestRemedy_NewDoubtNeedsVerification(t *testing.T) {
+	r, o := routes{"a": {topic: "a"}}.newRecorder(true), Output{Table: tableID("a")}
+	doubt := Cause{Reason: Unverified, Outputs: []Output{o}, Alters: true}
+	r.Add(doubt, "cause")
+	r.SetObstacles(o, r.set.serial, map[Reason]Obstacle{Unverified: {"reason", ByDismissal}})
+	first := r.List()[0].Remedy()
+	r.Add(doubt, "cause")
+	if second := r.List()[0].Remedy(); first != ByDismissal || second != ByVerification {
+		t.Errorf("got %s and then %s, want a dismissal and then a verification", first, second)
 	}
 }
 

@@ -33,7 +33,7 @@ func (r *outputRun) loadCircumstances(ctx context.Context) (err error) {
 		extraUnknown: r.output.ExtraUnknown, expired: mayHaveExpired(r.topic.info), retainsKeys: r.output.RetainsKeys, filtered: r.output.Filtered,
 		snapshotting: r.status.IsSnapshotting(r.id().markOutput()), truncated: r.scanned.Truncated,
 	}
-	switch overridesList := r.result.Named && r.Confirm != nil && !r.Marked && r.Unattended == nil; {
+	switch overridesList := r.result.Named && r.Confirm != nil && !r.Marked && !r.Unverified && r.Unattended == nil; {
 	case r.DeleteExtra && r.output.CanDelete:
 		c.extraUnknown = ""
 	case r.output.RepairExcluded && !overridesList:

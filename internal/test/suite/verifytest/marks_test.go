@@ -232,6 +232,9 @@ func TestRepair_KeepsKeysOfExcludedTableUnlessNamed(t *testing.T) {
 	f.verify(name).want(0, "archive unknown id=1")
 	f.verify(name, f.db+".archive").want(0, "archive unknown id=1")
 	f.AwaitMarks(name)
+	f.exec("ALTER TABLE archive MODIFY id BIGINT")
+	f.awaitUnverified(name, 1)
+	f.command(name, f.db+".archive", "--unverified", "--repair", "--yes").wait().wantCode(0).wantOutput("1 retained key")
 	f.command(name, f.db+".archive", "--repair", "--yes").wait().wantCode(0).wantOutput("This deletes 1 key that the configuration retains")
 	f.verify(name).want(0)
 }
