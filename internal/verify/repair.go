@@ -60,12 +60,18 @@ func (v *verifier) repairTask(ctx context.Context, t task) (err error) {
 	}
 	t.result.Resumed = before.Resumed
 	t.result.Repaired = min(queue.written, max(0, found-t.result.Counts.Total()))
-	remaining := &t.result.situation.Found
-	t.result.rewritten = queue.written >= before.Repairable && remaining[decide.Incomparable] > 0 && remaining[decide.Unsettled] == 0
+	t.result.rewritten = t.result.staysIncomparable(&before, queue.written)
 	// A key that has no refusal was skipped, as during a long transaction.
 	t.result.transient = t.result.transient || t.result.Repairable > 0 && (queue.refusal == "" || queue.transient)
 	t.result.RepairRefused = cmp.Or(queue.refusal, t.result.RepairRefused)
 	return nil
+}
+
+// staysIncomparable reports whether a repair has rewritten all that it could, and the recheck r still cannot
+// compare some records. A cause since the first scan may be the reason, and then another repair can help.
+func (r *Result) staysIncomparable(before *Result, written int64) bool {
+	remaining := &r.situation.Found
+	return written >= before.Repairable && r.through == before.through && remaining[decide.Incomparable] > 0 && remaining[decide.Unsettled] == 0
 }
 
 // sendRepair sends fewer keys after each failure, because the request may be too large for the

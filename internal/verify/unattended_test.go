@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"cdcd/internal/mark"
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/repair"
@@ -87,4 +88,20 @@ func TestCountFinding_RetainedKeysDoNotDisplaceOthers(t *testing.T) {
 	if want := []int64{1, 2, 1, 1, 3, 2}; !slices.Equal(got, want) || r.result.Retained != 3 || r.result.Counts.Unknown != 5 {
 		t.Errorf("got %v, want %v; the result is %+v", got, want, r.result)
 	}
+}
+
+func TestResult_StaysIncomparable(t *testing.T) {
+	f := func(name string, written int64, through mark.Serial, found decide.Counts, want bool) {
+		t.Helper()
+		recheck := Result{through: through}
+		recheck.situation.Found = found
+		if got := recheck.staysIncomparable(&Result{Repairable: 2, through: 1}, written); got != want {
+			t.Errorf("%s: got %t, want %t", name, got, want)
+		}
+	}
+	f("rewritten", 2, 1, decide.Counts{decide.Incomparable: 2}, true)
+	f("repaired", 2, 1, decide.Counts{}, false)
+	f("partly rewritten", 1, 1, decide.Counts{decide.Incomparable: 2}, false)
+	f("another cause", 2, 2, decide.Counts{decide.Incomparable: 2}, false)
+	f("changing key", 2, 1, decide.Counts{decide.Incomparable: 1, decide.Unsettled: 1}, false)
 }
