@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"cdcd/internal/test/env/sqlgen"
 )
@@ -67,9 +66,9 @@ func (im image) encoding(f Format, c *sqlgen.Column) Encoding {
 	return f.Encoding(c)
 }
 
-// hasEarlierEncoding reports whether the schema of a value declares a kind that its column no longer has.
-func (im image) hasEarlierEncoding(f Format, c *sqlgen.Column) bool {
-	return im.fields[c.Name] != nil && !strings.Contains(f.Encoding(c).kind, im.encoding(f, c).kind) // as in "boolean or integer"
+// wasDecimal reports whether the schema of a value declares a DECIMAL, although its column has another type.
+func (im image) wasDecimal(f Format, c *sqlgen.Column) bool {
+	return im.fields[c.Name] != nil && im.encoding(f, c).kind == "unscaled" && Kind(c) != "decimal"
 }
 
 // decodeField returns false, and a text that equals no stored value, unless the field parses as a column of t.
