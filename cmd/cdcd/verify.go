@@ -44,7 +44,7 @@ unverified. One that differs gets a mark.
 
 For a table in cdcd.repair.exclude.list, keys without a row are listed as
 unknown, but do not affect the exit code, and --repair keeps them. To delete
-them, pass --repair and name the table, without --marked.
+them, pass --repair and name the table, without --marked or --unverified.
 
 --delete-extra makes --repair delete every key without a row from the named
 tables' topics, even if the connector retains such keys, skips or filters changes,

@@ -115,7 +115,7 @@ func formatVerifyReport(report *verify.Report, suggestRepair bool) string {
 	}
 	if n := countRepairable(report); n > 0 && suggestRepair {
 		line := "  --repair can fix " + humanize.Plural(n, "key")
-		if !report.Marked && slices.ContainsFunc(report.Results, func(r *verify.Result) bool { return r.Named && r.Retained > 0 }) {
+		if !report.Marked && !report.OnlyUnverified && slices.ContainsFunc(report.Results, func(r *verify.Result) bool { return r.Named && r.Retained > 0 }) {
 			line += "; do not name the table, or the repair also deletes its retained keys"
 		}
 		lines = append(lines, line)

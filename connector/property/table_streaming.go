@@ -135,7 +135,7 @@ func repairRows() []Definition {
 		supported("cdcd.verify.interval.ms", Millis, "0").since(4).checked(checkVerifyInterval).
 			doc("[Verifies each topic](../guides/auto-repair.md#verify-on-a-schedule) once in this interval, from a second to a year; 0 disables the schedule."),
 		supported("cdcd.repair.exclude.list", Patterns, "").since(4).
-			doc("Tables whose topics are meant to keep removed rows. Rows that DDL or a cascade removes set no [mark](../guides/marks.md). A repair corrects their values, but deletes their keys only with `cdcd verify --repair --delete-extra`, or if you name the table without `--marked`."),
+			doc("Tables whose topics are meant to keep removed rows. Rows that DDL or a cascade removes set no [mark](../guides/marks.md). A repair corrects their values, but deletes their keys only with `cdcd verify --repair --delete-extra`, or if you name the table without `--marked` or `--unverified`."),
 		supported("cdcd.helper.tables", Choice, "auto").withChoices("auto", "exclude").since(5).
 			doc("The copies that [online schema changes](../guides/hiding.md#online-schema-changes) make of a table. `exclude` does not publish them. `auto` publishes them only if the original is published and the connector hides nothing. A literal name in `table.include.list` is always published."),
 		supported("cdcd.source.logs.cascades", Bool, "false").since(4).

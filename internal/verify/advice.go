@@ -13,9 +13,9 @@ const causeAfterScan = "the topic was marked again after the verification began;
 
 // runFlags holds the flags of a run that its advice must not repeat.
 type runFlags struct {
-	marked, repair bool
-	command        string // set if the reader has not run the command
-	named          string // the command with the table's name
+	marked, unverified, repair bool
+	command                    string // set if the reader has not run the command
+	named                      string // the command with the table's name
 }
 
 func (v *verifier) newRunFlags(output *compare.Output, result *Result) runFlags {
@@ -24,9 +24,9 @@ func (v *verifier) newRunFlags(output *compare.Output, result *Result) runFlags 
 	if v.Unattended != nil {
 		f.command = f.named
 	} else {
-		f.marked, f.repair = v.Marked, v.Confirm != nil
+		f.marked, f.unverified, f.repair = v.Marked, v.Unverified, v.Confirm != nil
 	}
-	if output.RepairExcluded && (v.Unattended != nil || result.Named && !f.marked && !f.repair) {
+	if output.RepairExcluded && (v.Unattended != nil || result.Named && !f.marked && !f.unverified && !f.repair) {
 		f.command = all // the suggested repair would delete the retained keys if it named the table
 	}
 	return f
@@ -42,6 +42,8 @@ func (f runFlags) adviseRun(marked bool) string {
 		missing += " --repair"
 	}
 	switch {
+	case marked && f.unverified: // the two flags exclude each other
+		return "run " + f.named + " --marked --repair"
 	case f.command != "":
 		return "run " + f.command + missing
 	case missing == "":
@@ -54,7 +56,7 @@ func (f runFlags) adviseRun(marked bool) string {
 func (r *Result) advise(reason string, remedy decide.Remedy) string {
 	switch remedy {
 	case decide.Repair:
-		return reason + "; " + r.flags.adviseRun(false)
+		return reason + "; " + r.flags.adviseRun(r.flags.unverified && r.SetsMark()) // --unverified omits a marked topic
 	case decide.RepairAll:
 		return reason + "; " + r.flags.adviseRun(true) + " to publish them, or dismiss the mark"
 	case decide.DeleteExtra:
@@ -103,8 +105,9 @@ func (r *Result) findObstacles(marks []mark.Mark) map[mark.Reason]mark.Obstacle 
 			if len(marks) > 1 || kept == "" || r.SetsMark() || (r.IsTransient() && !r.rewritten) {
 				continue
 			}
-			o = mark.Obstacle{Reason: kept, Remedy: mark.ByDismissal} // another verification would have the same result
-			if remedy == decide.Repair && !r.rewritten && r.RepairRefused == "" && m.Altered {
+			o = mark.Obstacle{Reason: kept, Remedy: mark.ByDismissal}               // another verification would have the same result
+			shared := kept == r.listedRefusal && m.Obstacle.Remedy == mark.ByRepair // the other connector may stop writing
+			if shared || (remedy == decide.Repair && !r.rewritten && r.RepairRefused == "" && m.Altered) {
 				o = mark.Obstacle{Remedy: mark.ByRepair}
 			}
 		case o.Reason == "":

@@ -105,3 +105,13 @@ func TestResult_StaysIncomparable(t *testing.T) {
 	f("another cause", 2, 2, decide.Counts{decide.Incomparable: 2}, false)
 	f("changing key", 2, 1, decide.Counts{decide.Incomparable: 1, decide.Unsettled: 1}, false)
 }
+
+func TestFindObstacles_StoresNoRefusalOfSharedTopic(t *testing.T) {
+	const shared = "another connector writes to the topic"
+	r := Result{listedRefusal: shared}
+	r.situation.Topic.Refusal, r.situation.Found = shared, decide.Counts{decide.Incomparable: 1}
+	m := mark.Mark{Key: mark.Key{Reason: mark.Unverified}, Altered: true, Unverifiable: shared, Obstacle: mark.Obstacle{Remedy: mark.ByRepair}}
+	if got := r.findObstacles([]mark.Mark{m})[mark.Unverified]; got != m.Obstacle {
+		t.Errorf("got %+v, want %+v", got, m.Obstacle)
+	}
+}
