@@ -99,6 +99,16 @@ func countFiles(ctx context.Context, query queryFunc, flavor event.Flavor, files
 
 // gtidsBefore returns the transactions that were logged before a file.
 func gtidsBefore(ctx context.Context, query queryFunc, flavor event.Flavor, file string) (event.GTIDSet, error) {
+	set, err := queryGTIDsBefore(ctx, query, flavor, file)
+	if err != nil {
+		if result, listErr := compareFileSize(ctx, query, file, 0); listErr == nil && result == offsetFileGone {
+			return nil, concurrentPurgeError(file)
+		}
+	}
+	return set, err
+}
+
+func queryGTIDsBefore(ctx context.Context, query queryFunc, flavor event.Flavor, file string) (event.GTIDSet, error) {
 	if flavor == event.MariaDB {
 		rows, err := query(ctx, PlaceQuery(event.Position{File: file, Offset: uint64(len(magic))}))
 		if err != nil {
