@@ -59,16 +59,26 @@ func (s situation) hasInexactKey() bool {
 }
 
 // repeatsKey reports whether two rows have keys with the same text, as an empty label allows. cdcd warns
-// about such a column, and no topic can hold both rows.
+// about such a column, and no topic can hold both rows. A write has no rehearsal, so its labels decide.
 func (s situation) repeatsKey() bool {
 	names, keys := s.after.KeyColumns(), map[string]bool{}
 	if !s.anyColumn(func(c *sqlgen.Column) bool { return isKind(c, "enum", "set") && slices.Contains(names, c.Name) }) {
 		return false
 	}
+	if s.has(inserts|updates) && s.anyColumn(func(c *sqlgen.Column) bool { return s.inKey(c) && hasAmbiguousLabel(c) }) {
+		return true
+	}
 	for _, row := range s.after.Rows {
 		keys[row.Identify(names)] = true
 	}
 	return len(keys) < len(s.after.Rows)
+}
+
+// hasAmbiguousLabel reports whether an ENUM or SET has an empty or repeated label.
+func hasAmbiguousLabel(c *sqlgen.Column) bool {
+	_, list, _ := strings.Cut(strings.TrimSuffix(c.ColumnType, "')"), "('")
+	labels := slices.Sorted(strings.SplitSeq(list, "','"))
+	return isKind(c, "enum", "set") && (labels[0] == "" || len(slices.Compact(labels)) < len(labels))
 }
 
 // hasUnenforcedKey reports whether several rows can have the same custom key. cdcd cannot verify such a topic,
