@@ -143,6 +143,13 @@ func TestChecks_EarlierEncoding(t *testing.T) {
 			t.Errorf("got %+v, want %s", compared.keys, want)
 		}
 	}
+	for columnType, want := range map[string]Outcome{"bit(8)": Right, "bit(9)": Inexact} {
+		var tp Topic
+		publish(t, &tp, `1:"Bw=="`)
+		if compared := tp.Compare(newTable(Schemaless, columnType, "1:7")); len(compared.find(want)) != 1 {
+			t.Errorf("%s: got %+v, want %s", columnType, compared.keys, want)
+		}
+	}
 }
 
 func TestChecks_MovedKey(t *testing.T) {

@@ -3,6 +3,7 @@ package oracle
 import (
 	"bytes"
 	"cmp"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -66,9 +67,18 @@ func (im image) encoding(f Format, c *sqlgen.Column) Encoding {
 	return f.Encoding(c)
 }
 
-// wasDecimal reports whether the schema of a value declares a DECIMAL, although its column has another type.
-func (im image) wasDecimal(f Format, c *sqlgen.Column) bool {
-	return im.fields[c.Name] != nil && im.encoding(f, c).kind == "unscaled" && Kind(c) != "decimal"
+// hasEarlierEncoding reports whether a value is that of a former DECIMAL, or of a BIT with another number of bytes.
+func (im image) hasEarlierEncoding(f Format, c *sqlgen.Column) bool {
+	text, ok := im.fields[c.Name].(string)
+	switch im.encoding(f, c).kind {
+	case "unscaled":
+		return ok && Kind(c) != "decimal"
+	case "bit":
+		bits, _ := Size(c)
+		b, _ := base64.StdEncoding.DecodeString(text)
+		return ok && len(b) != (bits+7)/8
+	}
+	return false
 }
 
 // decodeField returns false, and a text that equals no stored value, unless the field parses as a column of t.

@@ -190,7 +190,7 @@ func (tp *Topic) compareRow(t *Table, stored Row, r *Record) result {
 			outcome = Inexact
 		case want == got && isBoolean(after.fields[c.Name]) && !strings.HasPrefix(t.Format.Encoding(&c).kind, "boolean"):
 			outcome = Inexact
-		case want == got && after.wasDecimal(t.Format, &c):
+		case want == got && after.hasEarlierEncoding(t.Format, &c):
 			outcome = Inexact
 		case want == got:
 		case t.Format.approximates(&c, stored[c.Name], published[c.Name]):
