@@ -91,8 +91,8 @@ func newTopicAudit(w *world, topic, table string) topicAudit {
 		topic: topic, table: table, ledger: w.ledger, obligations: w.ledger.listObligations(topic), marked: markedDefects(w, topic),
 		removed: w.ledger.wasTouched(table, append(markRules()[mark.Removed].causes, "cascade")), doubted: isDoubted(w, topic),
 	}
-	if a.doubted && a.removed && w.ledger.wasTouched(table, []string{markExpired}) {
-		a.marked |= extra // the doubt replaces the expired mark
+	if (a.doubted || !w.app.exists(table)) && a.removed && w.ledger.wasTouched(table, []string{markExpired}) {
+		a.marked |= extra // a doubt replaces the expired mark once a table has the name again
 	}
 	if w.trace.occurred("effect", lostPosition) && a.removed {
 		a.marked |= extra // a new connector knows nothing of the tables that no longer exist
