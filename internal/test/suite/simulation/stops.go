@@ -47,6 +47,10 @@ func stops() []stop {
 		{phrase: "was changed in statement format", causes: []string{"statement-format"}},
 		{phrase: "statement-format DML may have changed", causes: []string{"statement-format"}},
 		{phrase: "cdcd schema set", causes: []string{"hidden-alter", "hidden-undo", "statement-format", "seek", "set-position", "snapshot=recovery", "tracking-edited"}},
+		// A rewind proves only the definitions of the tables that are captured at the time.
+		{phrase: "the schema history lacks the definition of", causes: []string{"rewind"}, check: func(t *trace, message string) bool {
+			return t.occurred("action", "edit-tables") && strings.Contains(message, "cdcd schema set")
+		}},
 		{phrase: "the table definition is unknown", causes: []string{doubtfulRename}, check: func(t *trace, message string) bool {
 			return slices.ContainsFunc(baseTables(), func(table string) bool {
 				return t.occurred("effect", doubtfulRename+" of "+table) && strings.Contains(message, "table "+table)
