@@ -118,6 +118,9 @@ func formatVerifyReport(report *verify.Report, suggestRepair bool) string {
 		if !report.Marked && !report.OnlyUnverified && slices.ContainsFunc(report.Results, func(r *verify.Result) bool { return r.Named && r.Retained > 0 }) {
 			line += "; do not name the table, or the repair also deletes its retained keys"
 		}
+		if report.OnlyUnverified && slices.ContainsFunc(report.Marks, func(m verify.MarkResult) bool { return !m.Cleared }) {
+			line += "; for the topics that are now marked, pass --marked instead of --unverified"
+		}
 		lines = append(lines, line)
 	}
 	return joinEscaped(lines)

@@ -9,7 +9,10 @@ import (
 	"cdcd/internal/verify/decide"
 )
 
-const causeAfterScan = "the topic was marked again after the verification began; run the command again"
+const (
+	laterCause     = "the topic was marked again after the verification began"
+	causeAfterScan = laterCause + "; run the command again"
+)
 
 // runFlags holds the flags of a run that its advice must not repeat.
 type runFlags struct {
@@ -78,6 +81,7 @@ func (r *Result) advise(reason string, remedy decide.Remedy) string {
 // explainKept returns the reason why r does not clear m, or "".
 func (r *Result) explainKept(m mark.Mark) string {
 	reason, remedy := r.situation.Keeps(m, r.Decision)
+	omitted := r.flags.unverified && m.Reason.IsDamage() // the same command would now omit the topic
 	switch {
 	case r.Skipped != "":
 		return "the topic was not compared; cdcd marks list shows how to end the mark"
@@ -85,8 +89,12 @@ func (r *Result) explainKept(m mark.Mark) string {
 		return "cannot check the encoding of the keys: " + r.unlocated.Error()
 	case remedy == decide.OtherMeans:
 		return reason + "; cdcd marks list shows how to end the mark"
+	case omitted && remedy == decide.Repair:
+		return reason + "; " + r.flags.adviseRun(true)
 	case reason != "":
 		return r.advise(reason, remedy)
+	case omitted && m.Serial > r.through:
+		return laterCause + "; " + r.flags.adviseRun(true)
 	case m.Serial > r.through:
 		return causeAfterScan
 	}
@@ -105,9 +113,10 @@ func (r *Result) findObstacles(marks []mark.Mark) map[mark.Reason]mark.Obstacle 
 			if len(marks) > 1 || kept == "" || r.SetsMark() || (r.IsTransient() && !r.rewritten) {
 				continue
 			}
-			o = mark.Obstacle{Reason: kept, Remedy: mark.ByDismissal}               // another verification would have the same result
-			shared := kept == r.listedRefusal && m.Obstacle.Remedy == mark.ByRepair // the other connector may stop writing
-			if shared || (remedy == decide.Repair && !r.rewritten && r.RepairRefused == "" && m.Altered) {
+			o = mark.Obstacle{Reason: kept, Remedy: mark.ByDismissal} // another verification would have the same result
+			if kept == r.listedRefusal {
+				o = m.Obstacle // the refusal may end, as when another connector stops writing
+			} else if remedy == decide.Repair && !r.rewritten && r.RepairRefused == "" && m.Altered {
 				o = mark.Obstacle{Remedy: mark.ByRepair}
 			}
 		case o.Reason == "":

@@ -42,6 +42,20 @@ func TestExplainKept_AdvisesOnlyMissingFlags(t *testing.T) {
 	}
 }
 
+func TestExplainKept_MarkDuringRunWithUnverified(t *testing.T) {
+	const want = "; run cdcd verify c db.t --marked --repair"
+	m := mark.Mark{Key: mark.Key{Reason: mark.Values}, Serial: 1}
+	for verdict, found := range map[repair.Verdict]decide.Counts{repair.Equal: {}, repair.Unknown: {decide.Incomparable: 1}} {
+		r := Result{flags: runFlags{unverified: true, named: "cdcd verify c db.t"}, situation: decide.Situation{Found: found}}
+		if got := r.explainKept(m); !strings.HasSuffix(got, want) {
+			t.Errorf("%s: got %q, want the suffix %q", verdict, got, want)
+		}
+		if got := r.summarize([]mark.Mark{m}).Verdict; got != verdict {
+			t.Errorf("got the verdict %s, want %s", got, verdict)
+		}
+	}
+}
+
 // refusingDaemon has no marks or fails to list them, and rejects differences.
 type refusingDaemon struct {
 	Daemon

@@ -110,8 +110,10 @@ func TestFindObstacles_StoresNoRefusalOfSharedTopic(t *testing.T) {
 	const shared = "another connector writes to the topic"
 	r := Result{listedRefusal: shared}
 	r.situation.Topic.Refusal, r.situation.Found = shared, decide.Counts{decide.Incomparable: 1}
-	m := mark.Mark{Key: mark.Key{Reason: mark.Unverified}, Altered: true, Unverifiable: shared, Obstacle: mark.Obstacle{Remedy: mark.ByRepair}}
-	if got := r.findObstacles([]mark.Mark{m})[mark.Unverified]; got != m.Obstacle {
-		t.Errorf("got %+v, want %+v", got, m.Obstacle)
+	for _, want := range []mark.Obstacle{{}, {Remedy: mark.ByRepair}} {
+		m := mark.Mark{Key: mark.Key{Reason: mark.Unverified}, Altered: true, Unverifiable: shared, Obstacle: want}
+		if got := r.findObstacles([]mark.Mark{m})[mark.Unverified]; got != want {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
 	}
 }
