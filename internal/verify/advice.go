@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	laterCause     = "the topic was marked again after the verification began"
+	laterCause     = "the topic was marked after the verification began"
 	causeAfterScan = laterCause + "; run the command again"
 )
 

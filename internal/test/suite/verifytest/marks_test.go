@@ -166,7 +166,7 @@ func TestMarks_CauseAfterScanKeepsItsMark(t *testing.T) {
 		"CREATE TABLE child (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES parent (id) ON DELETE CASCADE)", "INSERT INTO child SELECT id FROM parent")
 	name := f.addConnector("a", nil)
 	f.start()
-	const cascade, kept = "DELETE FROM parent ORDER BY id LIMIT 1", "child remains: the topic was marked again after"
+	const cascade, kept = "DELETE FROM parent ORDER BY id LIMIT 1", "child remains: the topic was marked after"
 
 	f.exec(cascade)
 	c, answer := f.startRepair(name, "--marked")
