@@ -235,7 +235,8 @@ func (c *connector) runCommand(command string) {
 		out, err := c.node.Command(args...)
 		_, _ = fmt.Fprintf(&c.node.Log, "$ %s: %v\n%s", command, err, out)
 		// The daemon's own verification can overlap the command, which then asks for a second run.
-		if !strings.Contains(out, "marked after the verification began") {
+		// Release 0.4 says "marked again".
+		if !strings.Contains(out, "marked after the verification began") && !strings.Contains(out, "marked again after the verification began") {
 			return
 		}
 	}
