@@ -291,6 +291,7 @@ func TestRecorder_BoundsMarksOfDroppedTables(t *testing.T) {
 		for i := range maxDropped + 5 {
 			g.Add(Of(Removed, tableID(fmt.Sprint("t", i))), "cause")
 			g.SetTable(tableID(fmt.Sprint("t", i)), nil)
+			virtual.Sleep(time.Microsecond) // the oldest five are evicted
 		}
 		if virtual.Sleep(time.Second); len(g.stored()) != maxDropped+2 {
 			t.Errorf("got %d marks, want %d", len(g.stored()), maxDropped+2)
