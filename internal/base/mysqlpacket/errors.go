@@ -35,6 +35,12 @@ func IsTransient(err error) bool {
 	}, e.Code)
 }
 
+// IsNoSuchTable reports whether err means that a table or its database does not exist.
+func IsNoSuchTable(err error) bool {
+	e, ok := errors.AsType[*mysql.MyError](err)
+	return ok && (e.Code == mysql.ER_NO_SUCH_TABLE || e.Code == mysql.ER_BAD_DB_ERROR)
+}
+
 // IsRejection reports whether err is a server error that is neither a statement timeout nor listed by [IsTransient].
 func IsRejection(err error) bool {
 	e, fromServer := errors.AsType[*mysql.MyError](err)

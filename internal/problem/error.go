@@ -1,0 +1,65 @@
+package problem
+
+import (
+	"errors"
+	"fmt"
+)
+
+// Error is an error with a kind.
+type Error struct {
+	Kind
+	Err error
+}
+
+func (e *Error) Error() string { return e.Err.Error() }
+
+// Unwrap returns e.Err.
+func (e *Error) Unwrap() error { return e.Err }
+
+// Problem implements [Typed].
+func (e *Error) Problem() Kind { return e.Kind }
+
+// Typed is an error that declares a kind. An error type implements it if the kind depends on its fields.
+type Typed interface {
+	error
+	Problem() Kind
+}
+
+// New returns an error of kind k with a constant message.
+func (k Kind) New(text string) error { return &Error{k, errors.New(text)} }
+
+// Errorf is like [fmt.Errorf], for an error of kind k.
+func (k Kind) Errorf(format string, args ...any) error { return &Error{k, fmt.Errorf(format, args...)} }
+
+// Wrap returns err with kind k and the same message, or nil if err is nil.
+func (k Kind) Wrap(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &Error{k, err}
+}
+
+// New returns an error that declares only a code.
+func New(code Code, text string) error { return Kind{Code: code}.New(text) }
+
+// Errorf is like [fmt.Errorf], for an error that declares only a code.
+func Errorf(code Code, format string, args ...any) error {
+	return Kind{Code: code}.Errorf(format, args...)
+}
+
+// Locatef is like [fmt.Errorf], for a format that puts a position, table or server before a final %w. A
+// short display moves that context behind the cause.
+func Locatef(format string, args ...any) error { return Kind{Locates: true}.Errorf(format, args...) }
+
+// Quote returns an error with the message, code and advice of err, but without its causes. Use it if err only
+// explains another error, and must not influence a retry, a mark or errors.Is.
+func Quote(err error) error { return quotedError{err} }
+
+type quotedError struct{ err error }
+
+func (e quotedError) Error() string { return e.err.Error() }
+
+func (e quotedError) Problem() Kind {
+	k := Of(e.err)
+	return Kind{Code: k.Code, Generic: k.Generic, Procedure: k.Procedure}
+}
