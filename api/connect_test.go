@@ -138,7 +138,7 @@ func TestConnect_UnknownAndUnavailable(t *testing.T) {
 	}
 	for _, line := range append(lines, "GET /connectors") {
 		away := &connectors{err: fmt.Errorf("%w: no leader", connector.ErrUnavailable)}
-		asks(t, connecting(away), line, 503, `{"error_code":503,"message":"the cluster is unavailable: no leader"}`)
+		asks(t, connecting(away), line, 503, `{"error_code":503,"message":"the cluster is unavailable: no leader","cause":{"code":"cluster.unavailable"}}`)
 		asks(t, connecting(&connectors{err: errors.New("odd")}), line, 500, `{"error_code":500,"message":"odd"}`)
 	}
 }

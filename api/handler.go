@@ -18,6 +18,7 @@ import (
 	"cdcd/api/internal/web"
 	"cdcd/event"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 )
 
 // Handler returns the HTTP handler of a [Server]. Pass local=true if the server listens on a
@@ -91,20 +92,20 @@ type health struct {
 }
 
 // notReadyReasons maps the name of each component that is not ready to the reason.
-func notReadyReasons(all map[string]Component) map[string]string {
-	reasons := map[string]string{}
+func notReadyReasons(all map[string]Component) (reasons map[string]string, causes map[string]problem.Report) {
+	reasons, causes = map[string]string{}, map[string]problem.Report{}
 	for name, part := range all {
 		if err := part.Ready(); err != nil {
-			reasons[name] = err.Error()
+			reasons[name], causes[name] = err.Error(), problem.ReportOf(err)
 		}
 	}
-	return reasons
+	return reasons, causes
 }
 
 // serveReadyz responds with 503 while a component is not ready. With ?exclude=replication it
 // ignores replication problems of the MySQL replicas that connectors read from.
 func (p health) serveReadyz(w http.ResponseWriter, r *http.Request) {
-	reasons := notReadyReasons(p.components())
+	reasons, _ := notReadyReasons(p.components())
 	if slices.Contains(r.URL.Query()["exclude"], "replication") {
 		maps.DeleteFunc(reasons, func(part, _ string) bool { return strings.HasPrefix(part, status.ReplicationPrefix) })
 	}
@@ -153,7 +154,8 @@ func (p health) serveNotifications(w http.ResponseWriter, r *http.Request) {
 // serveStatus responds with the status of every component.
 func (p health) serveStatus(w http.ResponseWriter, r *http.Request) {
 	all := p.components()
-	body := status.Response[any, any]{Reasons: notReadyReasons(all), Parts: map[string]any{}}
+	body := status.Response[any, any]{Parts: map[string]any{}}
+	body.Reasons, body.Causes = notReadyReasons(all)
 	body.Ready = len(body.Reasons) == 0
 	if p.cluster != nil {
 		body.Cluster = p.cluster(r.Context())

@@ -2,7 +2,6 @@ package api
 
 import (
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/connector/signal"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 )
 
@@ -81,7 +81,7 @@ func TestAction_FailureIsShown(t *testing.T) {
 			t.Errorf("sent %v; want %q in %s", n.sent, want, body)
 		}
 	}
-	unmatched := fmt.Errorf(`%w: shop\.gone`, incremental.ErrNotCaptured)
+	unmatched := problem.Kind{Subject: `shop\.gone`}.Errorf(`%w: shop\.gone`, incremental.ErrNotCaptured)
 	f(pauseShop, "", connector.ErrUnavailable, 503, connector.ErrUnavailable.Error())
 	f(pauseShop, "", errors.New("long"+strings.Repeat("<é", 9000)), 500, "long&lt;é")
 	f("/ui/action?name=gone&action=stop", "", nil, 404, "does not exist")

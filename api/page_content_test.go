@@ -14,6 +14,7 @@ import (
 	"cdcd/connector/signal"
 	"cdcd/internal/health/manual"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 )
 
 func numberedNames(count int) (names []string) {
@@ -116,7 +117,8 @@ func TestPicker_FailureStartsNothing(t *testing.T) {
 	f("table="+strings.Join(numberedNames(500), "&table="), 409, "these tables: tenant-0000")
 	b.send(http.MethodPost, snapshotShop, "page=1&all="+strings.Join(numberedNames(21), "&all="), 400)
 	b.send(http.MethodPost, snapshotShop, "page=1&q="+strings.Repeat("a", 401), 400)
-	n.err = fmt.Errorf(`%w: shop\.a, (?-i:shop\.\(B\))`, incremental.ErrNotCaptured)
+	const unmatched = `shop\.a, (?-i:shop\.\(B\))`
+	n.err = problem.Kind{Subject: unmatched}.Errorf("%w: %s", incremental.ErrNotCaptured, unmatched)
 	f("table=shop.a", 400, `These are not: shop\.a, shop\.\(B\)<`)
 	n.listErr = errors.New("no leader")
 	f("table=shop.a", 503, "no leader.*<textarea")

@@ -11,6 +11,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 
 	"cdcd/internal/archive"
+	"cdcd/internal/problem"
 )
 
 // Errors that a Tailer does not retry. After ErrMoved, ErrLogin, ErrRefused or ErrServerID, a new
@@ -18,17 +19,22 @@ import (
 var (
 	// ErrPurged means that the server no longer has the binlog files needed to resume at the
 	// requested position.
-	ErrPurged = errors.New("the server no longer has this part of its binlog")
+	ErrPurged = problem.Kind{Code: "position.purged", Generic: true, Link: problem.BinlogLink, Loss: problem.Purged, OtherServer: true}.
+			New("the server no longer has this part of its binlog")
 	// ErrServerID means that another replica uses Config.ServerID.
-	ErrServerID = errors.New("another replica uses the same server id; give each connector a unique database.server.id")
+	ErrServerID = problem.Kind{Code: "source.server-id", Retry: problem.Always, Class: problem.Source}.
+			New("another replica uses the same server id; give each connector a unique database.server.id")
 	// ErrLogin means that the account cannot log in or lacks a privilege.
-	ErrLogin = errors.New("the server denied access to the account")
+	ErrLogin = problem.Kind{Code: "source.login", Retry: problem.Always, Class: problem.Login}.
+			New("the server denied access to the account")
 	// ErrMoved means that the address now reaches a server other than Config.Server, or that
 	// the binlog was reset. The caller must open a new Tailer with a position that is valid on
 	// that server.
-	ErrMoved = errors.New("the address now points to a different server")
+	ErrMoved = problem.Kind{Code: "source.lagging", Retry: problem.Always, Class: problem.Source}.
+			New("the address now points to a different server")
 	// ErrDump means that the server cannot send its binlog and no more specific error applies.
-	ErrDump = errors.New("the server cannot send its binlog")
+	ErrDump = problem.Kind{Code: "binlog.dump", Generic: true, Link: problem.BinlogLink, OtherServer: true}.
+		New("the server cannot send its binlog")
 	// ErrRefused means that the server currently rejects the dump, for example in offline mode
 	// or at the account's connection limit. It also matches ErrDump.
 	ErrRefused error = refusedError{}
@@ -40,6 +46,10 @@ func (refusedError) Error() string {
 	return "the server currently rejects requests from the database account"
 }
 
+func (refusedError) Problem() problem.Kind {
+	return problem.Kind{Code: "source.refused", Retry: problem.Always, Class: problem.Login}
+}
+
 func (refusedError) Is(target error) bool { return target == ErrDump }
 
 // Retryable reports whether a retry, later or on another server, may succeed. It is true for
@@ -48,9 +58,9 @@ func (refusedError) Is(target error) bool { return target == ErrDump }
 func Retryable(err error) bool {
 	var netErr net.Error
 	switch {
-	case errors.Is(err, ErrPurged), errors.Is(err, ErrServerID), errors.Is(err, ErrLogin), errors.Is(err, ErrDump), errors.Is(err, ErrMoved), errors.Is(err, ErrSpill):
+	case !problem.IsRetryable(err), errors.Is(err, ErrPurged), errors.Is(err, ErrDump), errors.Is(err, archive.ErrDamaged), errors.As(err, new(*archive.GapError)):
 		return false
-	case errors.Is(err, ErrArchive), errors.Is(err, archive.ErrDamaged), errors.As(err, new(*archive.GapError)):
+	case errors.Is(err, ErrServerID), errors.Is(err, ErrLogin), errors.Is(err, ErrMoved): // only with a new Tailer
 		return false
 	case errors.Is(err, archive.ErrUnavailable), errors.Is(err, mysql.ErrBadConn), errors.As(err, &netErr):
 		return true
@@ -61,7 +71,8 @@ func Retryable(err error) bool {
 }
 
 // errConnectionLost is wrapped by the error for any broken connection.
-var errConnectionLost = errors.New("connection lost")
+var errConnectionLost = problem.Kind{Retry: problem.Always, Class: problem.Source}.
+	New("connection lost")
 
 // errEndOfBinlog means that the server has ended a dump without an error. It does so at a shutdown,
 // and at the end of the binlog if the server id is 0.
@@ -125,7 +136,7 @@ func isDuplicateServerID(message string) bool {
 const noSuchFile = "could not find first log"
 
 // errGTIDMode means that a transaction has no GTID although gtid_mode is now ON, or the reverse.
-var errGTIDMode = fmt.Errorf("%w because gtid_mode was changed", ErrDump)
+var errGTIDMode = problem.Errorf("binlog.gtid-mode", "%w because gtid_mode was changed", ErrDump)
 
 // classifyFatalDumpError classifies error 1236 by its message. Source: MySQL
 // sql/rpl_binlog_sender.cc and MariaDB sql/sql_repl.cc.
@@ -140,7 +151,7 @@ func classifyFatalDumpError(serverErr *mysql.MyError, plan resumePlan) error {
 			if purged != "purged" { // the text for a purge is long, and its advice is for replicas
 				request += " (server error: " + serverErr.Message + ")"
 			}
-			err := fmt.Errorf("%w: requested %s; %s", ErrPurged, request, plan.purgeAdvice())
+			err := problem.Kind{Procedure: true}.Errorf("%w: requested %s; %s", ErrPurged, request, plan.purgeAdvice())
 			if purged == noSuchFile {
 				err = &missingFileError{err}
 			}
@@ -148,7 +159,7 @@ func classifyFatalDumpError(serverErr *mysql.MyError, plan resumePlan) error {
 		}
 	}
 	if strings.Contains(text, "anonymous transaction when auto_position") {
-		return fmt.Errorf("%w: %s. The server's gtid_mode was changed from ON, so resume at that file and offset with cdcd offsets reset", errAnonymous, serverErr.Message)
+		return problem.Kind{Advice: resumeAtOffset("")}.Errorf("%w: %s. The server's gtid_mode was changed from ON", errAnonymous, serverErr.Message)
 	}
 	if strings.Contains(text, "transaction when @@global.gtid_mode") {
 		return fmt.Errorf("%w: %s. Set gtid_mode back by one step, to ON_PERMISSIVE or OFF_PERMISSIVE, until the connector has caught up", errGTIDMode, serverErr.Message)

@@ -15,6 +15,7 @@ import (
 	"cdcd/internal/position/errant"
 	"cdcd/internal/position/gtid"
 	"cdcd/internal/position/loss"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
@@ -142,7 +143,7 @@ func adaptErrant(cfg Config, pos event.Position, executed, purged, skipped *gtid
 	}
 	cfg.Logger.Info("failover: ignoring errant transactions that changed no captured row and no definition",
 		zap.Stringer("missing", removed), zap.Stringer("skipped", added))
-	doubt := mark.OfAll(loss.Uncompared.Mark())
+	doubt := mark.OfAll(loss.MarkOf(problem.Uncompared))
 	if unverified := added.Intersect(purged); !unverified.Empty() {
 		cfg.Marks.Warn(cfg.Logger, doubt, "skipping purged errant transactions; if the replica was rebuilt since cdcd read them, run cdcd verify NAME --repair",
 			zap.Stringer("gtids", unverified))
@@ -160,7 +161,7 @@ func adaptErrant(cfg Config, pos event.Position, executed, purged, skipped *gtid
 		id, err := gtid.ParseMySQLSet(w.GTID)
 		gone := err == nil && removed.Includes(id)
 		if gone && read.HasSource(w.Source()) { // the source's other transactions lose their witness
-			cfg.Marks.Warn(cfg.Logger, mark.OfAll(loss.Abandoned.Mark()),
+			cfg.Marks.Warn(cfg.Logger, mark.OfAll(loss.MarkOf(problem.Abandoned)),
 				"the server lacks the last transaction of a source, so a restored primary may go undetected; if it was restored, run cdcd verify NAME --repair",
 				zap.String("gtid", w.GTID))
 		}
@@ -184,7 +185,7 @@ func executedBeforeUnread(ctx context.Context, cfg Config, read *gtid.MySQLSet) 
 		return err
 	})
 	if err != nil { // the file may have been purged after the listing
-		return nil, fmt.Errorf("%w: %s", errConnectionLost, err.Error())
+		return nil, fmt.Errorf("%w: %w", errConnectionLost, problem.Quote(err))
 	}
 	return before, nil
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"cdcd/binlog/internal/fields"
+	"cdcd/internal/problem"
 )
 
 // formatDescription is a decoded FORMAT_DESCRIPTION event, which defines the layout of the
@@ -90,7 +91,7 @@ func (d *formatDescription) verifyChecksum(h *header, raw []byte) (end int, err 
 
 var (
 	errNoFormat = errors.New("the binlog stream does not begin with a format description event")
-	errChecksum = errors.New("corrupt event: checksum mismatch")
+	errChecksum = problem.New("binlog.undecodable", "corrupt event: checksum mismatch")
 )
 
 // parseCString returns b up to its first zero byte.

@@ -1,16 +1,15 @@
 package binlog
 
 import (
-	"errors"
-	"fmt"
-
 	"cdcd/event"
 	"cdcd/internal/position/gtid"
+	"cdcd/internal/problem"
 )
 
 // ErrRepeated means that a MariaDB server sent a transaction that was already read, according
 // to the GTIDs of the start position.
-var ErrRepeated = errors.New("the server sent a transaction that was already read")
+var ErrRepeated = problem.Kind{Code: "source.repeated", Retry: problem.Always, Class: problem.Source}.
+	New("the server sent a transaction that was already read")
 
 // gtidGuard prevents duplicates by rejecting MariaDB transactions that precede the start
 // position. It maps each replication domain to the last GTID that was read in that domain. A
@@ -54,8 +53,8 @@ func (w gtidGuard) checkNew(id gtid.ID) error {
 		delete(w, g.Domain)
 		return nil
 	}
-	return fmt.Errorf("%w: GTID %s is not after %s, the last one read in domain %d. "+
-		"If it is a new transaction that was numbered with gtid_seq_no, resume at its file and offset with cdcd offsets reset", ErrRepeated, g, last, g.Domain)
+	return problem.Kind{Advice: resumeAtOffset("If it is a new transaction that was numbered with gtid_seq_no, ")}.
+		Errorf("%w: GTID %s is not after %s, the last one read in domain %d", ErrRepeated, g, last, g.Domain)
 }
 
 // wasRead reports whether the start position's GTID set already contains id, so that the caller

@@ -14,6 +14,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
+	"cdcd/internal/problem"
 )
 
 // Inspect reads the facts about a server's binlog that determine whether a reader can continue there.
@@ -51,7 +52,7 @@ func Inspect(ctx context.Context, query queryFunc, flavor event.Flavor, scope po
 func stateBefore(ctx context.Context, query queryFunc, flavor event.Flavor, file string) (position.Set, error) {
 	events, err := listEvents(ctx, query, file, uint64(len(magic)), 3) // Start_encryption may be the second
 	if err != nil {                                                    // the file may have just been purged
-		return position.Set{}, fmt.Errorf("%w: read the start of binlog file %s: %s", errConnectionLost, file, err.Error())
+		return position.Set{}, fmt.Errorf("%w: read the start of binlog file %s: %w", errConnectionLost, file, problem.Quote(err))
 	}
 	for _, e := range events {
 		if e.kind == "Previous_gtids" || e.kind == "Gtid_list" {

@@ -2,13 +2,13 @@ package binlog
 
 import (
 	"bytes"
-	"fmt"
 	"io"
 	"net"
 
 	"github.com/go-mysql-org/go-mysql/mysql"
 
 	"cdcd/internal/base/mysqlpacket"
+	"cdcd/internal/problem"
 )
 
 // EveryWay wraps a plaintext connection so that go-mysql can log in to MariaDB accounts with
@@ -122,7 +122,7 @@ func (w *multiAuthConn) scramblePassword(request []byte) []byte {
 	return nil
 }
 
-var errCleartext = fmt.Errorf("%w: it requested a cleartext login, which would expose the password on the network; set database.ssl.mode to use TLS", ErrLogin)
+var errCleartext = problem.Errorf("source.cleartext", "%w: it requested a cleartext login, which would expose the password on the network; set database.ssl.mode to use TLS", ErrLogin)
 
 // cleartextGuard blocks the response to mysql_clear_password. It allows an RSA-encrypted password,
 // which caching_sha2_password needs to reconnect after a server restart.

@@ -3,7 +3,6 @@ package binlog
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -16,6 +15,7 @@ import (
 	"cdcd/internal/base/largebuf"
 	"cdcd/internal/mark"
 	"cdcd/internal/position/gtid"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
@@ -23,14 +23,17 @@ import (
 var (
 	// ErrUnknownEvent means that an event has an unknown type and is not marked as ignorable.
 	// Skipping it could lose rows.
-	ErrUnknownEvent = errors.New("event type is not supported by this version of cdcd")
+	ErrUnknownEvent = problem.Kind{Code: "binlog.undecodable", Link: problem.BinlogLink}.
+			New("event type is not supported by this version of cdcd")
 	// ErrIncident means that the server reported a gap in its binlog.
-	ErrIncident = errors.New("the server wrote an incident event, so its binlog lacks changes; start over with cdcd offsets reset NAME --to now, then run cdcd verify NAME --repair")
+	ErrIncident = problem.Kind{Code: "binlog.incident", Link: problem.BinlogLink, Advice: problem.StartOver("")}.
+			New("the server wrote an incident event, so its binlog lacks changes")
 	// ErrStatementDML means that a change to a captured table was logged in statement format.
-	ErrStatementDML = errors.New("a captured table was changed in statement format; " +
-		"set binlog_format=ROW on the server and in all sessions, or add an unneeded table to table.exclude.list and restart the connector")
+	ErrStatementDML = problem.Kind{Code: "binlog.statement-format", Link: problem.BinlogLink}.
+			New("a captured table was changed in statement format; " +
+			"set binlog_format=ROW on the server and in all sessions, or add an unneeded table to table.exclude.list and restart the connector")
 	// ErrNotInTable means that a rows event refers to a table map that was not received.
-	ErrNotInTable = errors.New("rows event without its table map")
+	ErrNotInTable = problem.New("binlog.undecodable", "rows event without its table map")
 )
 
 // Tables is the part of the schema tracker that the reader uses. *schema.Tracker implements it.
@@ -332,9 +335,9 @@ func (r *reader) failAt(pos uint64, err error) error {
 // annotateError adds the position and the GTID to an error.
 func (r *reader) annotateError(pos uint64, err error) error {
 	if r.txn != nil && r.txn.GTID != "" {
-		return fmt.Errorf("binlog %s:%d, GTID %s: %w", r.file, pos, r.txn.GTID, err)
+		return problem.Locatef("binlog %s:%d, GTID %s: %w", r.file, pos, r.txn.GTID, err)
 	}
-	return fmt.Errorf("binlog %s:%d: %w", r.file, pos, err)
+	return problem.Locatef("binlog %s:%d: %w", r.file, pos, err)
 }
 
 // handleEvent dispatches one event. Types that change no rows are listed explicitly. An unknown

@@ -3,13 +3,13 @@ package binlog
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
+	"cdcd/internal/problem"
 )
 
 // errLeaveChain ends the reading of a chain between transactions, so that the Tailer chooses its
@@ -152,7 +152,7 @@ func (r *reader) checkArchivedGroup(id gtid.ID) error {
 	case p.byOffset:
 		return nil
 	case id == nil:
-		return fmt.Errorf("%w: a transaction has no GTID, because gtid_mode was changed; resume at that file and offset with cdcd offsets reset", ErrArchive)
+		return problem.Kind{Code: "binlog.gtid-mode", Advice: resumeAtOffset("")}.Errorf("%w: a transaction has no GTID, because gtid_mode was changed", ErrArchive)
 	case p.admit != nil && !p.admit(id):
 		return errLeaveChain
 	}

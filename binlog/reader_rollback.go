@@ -1,20 +1,21 @@
 package binlog
 
 import (
-	"errors"
 	"fmt"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
 var (
 	// ErrUndone means that a transaction ended in ROLLBACK when it was first read, but in
 	// COMMIT when it was read again. Config.Undone lists the rolled-back transactions.
-	ErrUndone = errors.New("a transaction that was rolled back when first read is now committed; " + startOverAdvice)
+	ErrUndone = problem.Kind{Code: "position.undone", Link: problem.BinlogLink, Advice: problem.StartOver("")}.
+			New("a transaction that was rolled back when first read is now committed")
 	// ErrEngine means that a rolled-back transaction changed a table whose storage engine may
 	// or may not be transactional.
-	ErrEngine = errors.New("cannot determine whether a rollback undid the table's changes, because its storage engine is unknown")
+	ErrEngine = problem.New("binlog.partial-rollback", "cannot determine whether a rollback undid the table's changes, because its storage engine is unknown")
 )
 
 // onRollback handles a transaction that ends in ROLLBACK. The server logs such a transaction if

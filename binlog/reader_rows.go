@@ -12,6 +12,7 @@ import (
 	"cdcd/binlog/internal/witness"
 	"cdcd/event"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
@@ -50,7 +51,7 @@ func (r *reader) onTableMap(body []byte) error {
 	b := &tableBinding{raw: retainBytes(body), id: id}
 	if r.cfg.capture(id) {
 		if err := r.bindTable(b, b.raw); err != nil {
-			b.table, b.err = nil, fmt.Errorf("table %s: %w", id, err)
+			b.table, b.err = nil, problem.Locatef("table %s: %w", id, err)
 		}
 		// A mismatch matters only if rows follow. MariaDB can log the table map of a failed statement with
 		// the session's next change, even after DDL.
@@ -192,7 +193,7 @@ func (r *reader) onRows(h *header, start uint64, body []byte) error {
 	}
 	rows, err := held.newItem(r.txn, r.rows)
 	if err != nil {
-		return r.skipOrFail(r.txn, held, fmt.Errorf("table %s: %w", b.id, err))
+		return r.skipOrFail(r.txn, held, problem.Locatef("table %s: %w", b.id, err))
 	}
 	r.yieldOrBuffer(rows)
 	return nil

@@ -1,18 +1,18 @@
 package binlog
 
 import (
-	"errors"
 	"strings"
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 )
 
 // ErrSavepoint means that ROLLBACK TO SAVEPOINT undid rows that were already returned to the
 // caller.
-var ErrSavepoint = errors.New("a large transaction was rolled back to a savepoint, and the binlog contains the rolled-back rows")
+var ErrSavepoint = problem.New("binlog.partial-rollback", "a large transaction was rolled back to a savepoint, and the binlog contains the rolled-back rows")
 
 // savepoints buffers the items that follow a transaction's first savepoint, so that ROLLBACK TO
 // can discard them. XA branches do not use this buffer, because all their rows are buffered

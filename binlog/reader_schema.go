@@ -6,6 +6,8 @@ import (
 
 	"cdcd/binlog/internal/column"
 	"cdcd/event"
+	"cdcd/internal/base/mysqlpacket"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
@@ -22,6 +24,14 @@ type SchemaError struct {
 
 // Error returns the message of the underlying error.
 func (e *SchemaError) Error() string { return e.Err.Error() }
+
+// Problem implements [problem.Typed].
+func (e *SchemaError) Problem() problem.Kind {
+	if mysqlpacket.IsNoSuchTable(e.Err) { // the binlog's table will not return
+		return problem.Kind{Retry: problem.Never, Link: problem.BinlogLink}
+	}
+	return problem.Kind{Link: problem.BinlogLink}
+}
 
 // Unwrap returns the underlying error.
 func (e *SchemaError) Unwrap() error { return e.Err }

@@ -12,12 +12,14 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
 // ErrStatementUnsure means that DML in statement format may have changed captured tables. It is
 // wrapped with the reason.
-var ErrStatementUnsure = errors.New("statement-format DML may have changed captured tables; set binlog_format=ROW in all sessions")
+var ErrStatementUnsure = problem.Kind{Code: "binlog.statement-format", Link: problem.BinlogLink}.
+	New("statement-format DML may have changed captured tables; set binlog_format=ROW in all sessions")
 
 // TableLookup is the result of looking up a table that statement-format DML refers to.
 type TableLookup struct {
@@ -189,7 +191,7 @@ func (r *reader) checkDMLTarget(s dbSession, id schema.ID, hasCatalog bool) erro
 	case r.tempTables.contains(s, id):
 		return nil
 	case t != nil && r.cfg.capture(t.ID) && !r.isUnchanged(t):
-		return fmt.Errorf("table %s: %w", t.ID, r.statementDMLError(t))
+		return problem.Locatef("table %s: %w", t.ID, r.statementDMLError(t))
 	case !hasCatalog || id.IsSystem(), t != nil && r.isUnchanged(t) && r.capturesOnlyTransactional():
 		return nil
 	case id.Name == "":
@@ -208,7 +210,7 @@ func (r *reader) checkDMLTarget(s dbSession, id schema.ID, hasCatalog bool) erro
 	case !named.There:
 		named.Doubt = "the table no longer exists"
 	case named.Doubt == "" && t == nil && r.cfg.capture(id):
-		return fmt.Errorf("table %s: %w", id, ErrStatementDML)
+		return problem.Locatef("table %s: %w", id, ErrStatementDML)
 	}
 	if named.Doubt == "" {
 		return nil
@@ -302,11 +304,11 @@ func (r *reader) adviseSkip(err error) error {
 	if !skippable || errors.Is(err, txnVersionedError{}) {
 		return err
 	}
-	to := "POSITION (the file:offset at which it ends)"
+	advice := problem.Advise("To skip the transaction, run %s with the position at which it ends, then run %s", problem.ResetOffsets("FILE:OFFSET"), problem.Repair())
 	if r.gtids != nil && r.pendingGTID != nil {
-		to = "'" + r.gtids.Add(r.pendingGTID).String() + "'"
+		advice = problem.Advise("To skip the transaction, run %s, then run %s", problem.ResetToPosition(r.gtids.Add(r.pendingGTID).String()), problem.Repair())
 	}
-	return skippableError{fmt.Errorf("%w. To skip the transaction, run cdcd offsets reset NAME --to %s, %s", err, to, repairAdvice)}
+	return skippableError{problem.Kind{Advice: advice}.Wrap(err)}
 }
 
 // statementDMLError returns the error for a change to t that was logged in statement format.
@@ -326,8 +328,11 @@ func (r *reader) statementDMLError(t *schema.Table) error {
 type txnVersionedError struct{}
 
 func (txnVersionedError) Error() string {
-	return "the table is system-versioned by transaction id, so MariaDB logs no rows for it; " +
-		"add it to table.exclude.list, or version it by time and " + startOverAdvice
+	return "the table is system-versioned by transaction id, so MariaDB logs no rows for it"
+}
+
+func (txnVersionedError) Problem() problem.Kind {
+	return problem.Kind{Code: "binlog.versioned-table", Link: problem.BinlogLink, Advice: problem.StartOver("add it to table.exclude.list, or version it by time and")}
 }
 
 func (txnVersionedError) Is(target error) bool { return target == ErrStatementDML }

@@ -12,6 +12,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 )
 
 // An XA branch is logged as two separate event groups. The first contains XA START, the rows,
@@ -211,10 +212,10 @@ func (r *reader) stepResolvedBranch() error {
 		r.yield(out.last)
 		return nil
 	case err != nil:
-		return fmt.Errorf("rows of the transaction prepared at %s:%d: %w (%v)", out.branch.txn.File, out.branch.txn.Pos, ErrSpill, err) //nolint:errorlint // a wrapped I/O error could be retried like a network error
+		return fmt.Errorf("rows of the transaction prepared at %s:%d: %w (%w)", out.branch.txn.File, out.branch.txn.Pos, ErrSpill, problem.Quote(err)) // an I/O error must not pass for a network error
 	}
 	if err := r.yieldBranchRows(held); err != nil {
-		return fmt.Errorf("binlog %s:%d, GTID %s: %w", out.branch.txn.File, held.start, cmp.Or(out.branch.txn.GTID, "none"), err)
+		return problem.Locatef("binlog %s:%d, GTID %s: %w", out.branch.txn.File, held.start, cmp.Or(out.branch.txn.GTID, "none"), err)
 	}
 	return nil
 }
@@ -228,7 +229,7 @@ func (r *reader) yieldBranchRows(held rawRows) error {
 	}
 	rows, err := held.newItem(out.branch.txn, r.rows)
 	if err != nil {
-		return r.skipOrFail(out.branch.txn, held, fmt.Errorf("table %s: %w", held.binding.id, err))
+		return r.skipOrFail(out.branch.txn, held, problem.Locatef("table %s: %w", held.binding.id, err))
 	}
 	if !out.begun {
 		out.begun = true

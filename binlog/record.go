@@ -12,6 +12,7 @@ import (
 	"cdcd/binlog/internal/witness"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/problem"
 )
 
 // Record appends one binlog dump, from cfg.Start, to a chain of the archive. It verifies the start
@@ -33,7 +34,7 @@ func Record(ctx context.Context, cfg Config, w *archive.Writer, progress func(co
 		case !t.prepareFallback(err):
 			return err
 		case c.appended: // another dump needs another chain
-			return fmt.Errorf("%w: %s", errConnectionLost, err.Error())
+			return fmt.Errorf("%w: %w", errConnectionLost, problem.Quote(err))
 		}
 		if err = t.disconnect(); err == nil {
 			err = t.connect(ctx)

@@ -1,25 +1,26 @@
 package binlog
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
 	"cdcd/event"
 	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
+	"cdcd/internal/problem"
 )
 
-// The last steps of the runbook's recovery procedures. This package does not know the connector's name.
-const (
-	repairAdvice    = "then run cdcd verify NAME --repair"
-	startOverAdvice = "start over with cdcd offsets reset NAME --to now, " + repairAdvice
-	purgedAdvice    = "use a server that has it, or follow docs/guides/disasters.md#purged-binlog"
-)
+const purgedAdvice = "use a server that has it, or follow docs/guides/disasters.md#purged-binlog"
+
+// resumeAtOffset returns the advice for a transaction that GTIDs cannot reach.
+func resumeAtOffset(condition string) problem.Advice {
+	return problem.Advise(condition+"resume at that file and offset with %s", problem.ResetOffsets("FILE:OFFSET"))
+}
 
 // ErrBranchLost means that the rows of a prepared XA branch cannot be read again, because the
 // transaction that prepared it is no longer at its recorded binlog position.
-var ErrBranchLost = errors.New("the server did not resend the rows of a prepared XA branch; " + startOverAdvice)
+var ErrBranchLost = problem.Kind{Code: "position.undone", Link: problem.BinlogLink, OtherServer: true, Advice: problem.StartOver("")}.
+	New("the server did not resend the rows of a prepared XA branch")
 
 // resumePlan describes how to resume at a position: where the binlog dump must start, and which
 // of the transactions in it were already read.

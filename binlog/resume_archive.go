@@ -11,6 +11,7 @@ import (
 	"cdcd/binlog/internal/witness"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/problem"
 )
 
 // compareWithArchive reports whether the archive proves that the server's purged history is that of t.last.
@@ -25,7 +26,7 @@ func (t *Tailer) compareWithArchive(ctx context.Context) (confirmed bool, _ erro
 	case err == nil:
 		return confirmed, nil
 	case ctx.Err() != nil: // the caller may call Next again
-		return false, fmt.Errorf("%w: %s", errConnectionLost, err.Error())
+		return false, fmt.Errorf("%w: %w", errConnectionLost, problem.Quote(err))
 	default:
 		t.cfg.Logger.Warn("cannot compare the position with the binlog archive", zap.Error(err))
 		return false, nil

@@ -12,6 +12,7 @@ import (
 	"cdcd/binlog/internal/witness"
 	"cdcd/event"
 	"cdcd/internal/position/errant"
+	"cdcd/internal/problem"
 )
 
 // fingerprint is the first line of an event.Position.Fingerprint. It identifies a binlog file in or
@@ -52,7 +53,7 @@ const (
 )
 
 // ErrIncompleteFingerprint accompanies a valid fingerprint that lacks the last transaction of some source.
-var ErrIncompleteFingerprint = errors.New("cannot read the last transactions of the binlog")
+var ErrIncompleteFingerprint = problem.New("position.no-fingerprint", "cannot read the last transactions of the binlog")
 
 // Fingerprint returns the event.Position.Fingerprint for positions up to end, whose file and offset are
 // the current end of the server's binlog. If end has the fingerprint of another server, the result keeps
@@ -72,7 +73,7 @@ func Fingerprint(ctx context.Context, cfg Config, end event.Position) (_ string,
 			}
 		}
 		if err != nil { // an unreadable file or a slow link must not prevent a start
-			incomplete = fmt.Errorf("%w: %s", ErrIncompleteFingerprint, err.Error())
+			incomplete = fmt.Errorf("%w: %w", ErrIncompleteFingerprint, problem.Quote(err))
 		} else if len(f.Txns) == 0 && end.GTIDs != nil {
 			f.Txns = witness.Parse(cfg.Start.Fingerprint).Txns
 		}

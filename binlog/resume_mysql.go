@@ -15,6 +15,7 @@ import (
 	"cdcd/internal/base/mysqlpacket"
 	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
+	"cdcd/internal/problem"
 )
 
 // MySQL keeps its server_uuid when its binlog is reset, and uses the same file names and
@@ -91,12 +92,13 @@ func checkReuse(ctx context.Context, query queryFunc, flavor event.Flavor, p eve
 
 // ErrReplaced accompanies an [ErrPurged] if the server reuses the position's GTIDs or offset for
 // other transactions.
-var ErrReplaced = errors.New("its binlog was reset or replaced")
+var ErrReplaced = problem.Kind{Code: "position.restored", Loss: problem.Replaced}.
+	New("its binlog was reset or replaced")
 
 // binlogResetError returns the error for a binlog that was reset, so that reading cannot resume
 // at p.
 func binlogResetError(p event.Position) error {
-	return fmt.Errorf("%w: %w after position %s; %s", ErrPurged, ErrReplaced, p, startOverAdvice)
+	return problem.Kind{Advice: problem.StartOver("")}.Errorf("%w: %w after position %s", ErrPurged, ErrReplaced, p)
 }
 
 // offsetResult is the outcome of verifying a file and offset.

@@ -12,6 +12,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/client"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 )
 
 // errPositionMismatch is an [ErrMoved] for a server whose binlog was reset or replaced.
@@ -23,10 +24,14 @@ func (positionMismatchError) Error() string {
 	return "the server's binlog no longer matches the position that the connector stored"
 }
 
+func (positionMismatchError) Problem() problem.Kind {
+	return problem.Kind{Code: "source.position-mismatch", Retry: problem.Always, Class: problem.Source}
+}
+
 func (positionMismatchError) Is(target error) bool { return target == ErrMoved }
 
 // errUnreadable is an [ErrDump] for a binlog file that disappeared during the dump.
-var errUnreadable = fmt.Errorf("%w, which may have been reset", ErrDump)
+var errUnreadable = problem.Errorf("source.position-mismatch", "%w, which may have been reset", ErrDump)
 
 // verifyPosition checks that the resume position still matches the server's binlog. It uses the
 // connection that is about to request the dump.
@@ -94,7 +99,7 @@ func (t *Tailer) resetError(ctx context.Context, cause error) error {
 	// only check.
 	check := func(q queryFunc) error { return checkReuse(ctx, q, event.MySQL, t.last, t.last.File) }
 	if t.cfg.Flavor == event.MySQL && errors.Is(onNewConnection(ctx, t.cfg, check), ErrReplaced) {
-		return fmt.Errorf("%w. The dump ended with: %s", binlogResetError(t.last), cause.Error())
+		return fmt.Errorf("%w. The dump ended with: %w", binlogResetError(t.last), problem.Quote(cause))
 	}
 	return fmt.Errorf("%w (position %s): %w", errPositionMismatch, t.last, cause)
 }
@@ -208,7 +213,7 @@ func (t *Tailer) verifyPending(ctx context.Context) error {
 	case errors.Is(err, ErrReplaced):
 		return err
 	default:
-		return fmt.Errorf("%w: %s", errConnectionLost, err.Error()) // the next connection reports a permanent cause
+		return fmt.Errorf("%w: %w", errConnectionLost, problem.Quote(err)) // the next connection reports a permanent cause
 	}
 }
 
@@ -259,7 +264,7 @@ func (t *Tailer) reportUncompared(ctx context.Context) error {
 func (t *Tailer) verifyFile(ctx context.Context, file fileIdentity) error {
 	switch result, err := (fingerprint{fileIdentity: file}).compare(ctx, t.cfg); {
 	case err != nil:
-		return fmt.Errorf("%w: %s", errConnectionLost, err.Error()) // the next connection reports a permanent cause
+		return fmt.Errorf("%w: %w", errConnectionLost, problem.Quote(err)) // the next connection reports a permanent cause
 	case result != offsetInvalid:
 		return nil
 	case t.last.GTIDs == nil:

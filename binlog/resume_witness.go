@@ -16,6 +16,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
@@ -254,7 +255,7 @@ func (h *serverHistory) findFile(ctx context.Context, id string) (file listedFil
 			return !passed, err
 		})
 		if err != nil { // a file may have been purged after the listing
-			return fmt.Errorf("%w: %s", errConnectionLost, err.Error())
+			return fmt.Errorf("%w: %w", errConnectionLost, problem.Quote(err))
 		}
 		if n > 0 {
 			file = h.files[n-1]
@@ -368,8 +369,8 @@ func searchWitnesses(ctx context.Context, cfg Config, p event.Position) (string,
 }
 
 func reusedGTIDError(w witness.Txn, p event.Position) error {
-	return fmt.Errorf("GTID %s %w: %w. If nothing was restored and a replica only filtered or skipped it, "+
-		"resume with cdcd offsets reset NAME --to '%s'", w.GTID, position.ErrReassigned, binlogResetError(p), p.GTIDs)
+	advice := problem.Advise("If nothing was restored and a replica only filtered or skipped it, resume with %s", problem.ResetToPosition(fmt.Sprint(p.GTIDs)))
+	return problem.Kind{Advice: advice}.Errorf("GTID %s %w: %w", w.GTID, position.ErrReassigned, binlogResetError(p))
 }
 
 // readLastWitnesses identifies the last transaction of each source before end. After an error, it

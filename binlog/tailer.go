@@ -16,6 +16,7 @@ import (
 	"cdcd/internal/mark"
 	"cdcd/internal/position"
 	"cdcd/internal/position/errant"
+	"cdcd/internal/problem"
 	"cdcd/retry"
 	"cdcd/schema"
 )
@@ -128,7 +129,8 @@ func (c Config) withDefaults() Config {
 
 // ErrInterrupted means that the connection was lost after part of a transaction was emitted.
 // The caller must discard that part and open a new Tailer at the last committed position.
-var ErrInterrupted = errors.New("the connection to the server was lost in the middle of a transaction")
+var ErrInterrupted = problem.Kind{Code: "source.connection-lost", Generic: true, Retry: problem.Always, Class: problem.Source}.
+	New("the connection to the server was lost in the middle of a transaction")
 
 // Tailer follows a server's binlog. One goroutine at a time calls Next and Poll.
 type Tailer struct {
@@ -231,7 +233,7 @@ func (t *Tailer) connect(ctx context.Context) error {
 		s, err = t.openVerified(ctx, &plan)
 	}
 	if err != nil {
-		return fmt.Errorf("open binlog of %s:%d at %s: %w", t.cfg.Host, t.cfg.Port, t.last, err)
+		return problem.Kind{Code: "source.unreachable", Generic: true, Locates: true}.Errorf("open binlog of %s:%d at %s: %w", t.cfg.Host, t.cfg.Port, t.last, err)
 	}
 	rc := t.readerConfig()
 	rc.startVerified, rc.lastFile = !plan.verify.IsZero(), &t.lastFile

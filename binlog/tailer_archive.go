@@ -14,15 +14,18 @@ import (
 	"cdcd/internal/archive"
 	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
+	"cdcd/internal/problem"
 	"cdcd/retry"
 )
 
 var (
 	// ErrArchive means that only the archive has a part of the binlog, and that it is unreadable.
 	// It is not an [ErrPurged], because restoring a segment or a key recovers the changes.
-	ErrArchive = errors.New("cannot read the purged binlog from the archive")
+	ErrArchive = problem.Kind{Code: "archive.unreadable", Retry: problem.Never, Link: problem.ArchiveLink, OtherServer: true}.
+			New("cannot read the purged binlog from the archive")
 	// ErrArchiveAhead means that the connected server lacks the next archived transaction.
-	ErrArchiveAhead = errors.New("the binlog archive contains transactions that the server does not have")
+	ErrArchiveAhead = problem.Kind{Code: "archive.ahead", Link: problem.ArchiveLink}.
+			New("the binlog archive contains transactions that the server does not have")
 )
 
 // ArchiveOptions controls how a Tailer reads Config.Archive. Each field is optional.
@@ -248,7 +251,7 @@ func (t *Tailer) classifyLacking(ctx context.Context) error {
 		return last != archive.Name{} && last != cursor.Segment().Name
 	})
 	if errors.Is(err, archive.ErrUnavailable) {
-		return fmt.Errorf("%w: %s", archive.ErrUnavailable, err.Error()) // a wrapped io.EOF would mean that the stream is complete
+		return fmt.Errorf("%w: %w", archive.ErrUnavailable, problem.Quote(err)) // a wrapped io.EOF would mean that the stream is complete
 	}
 	return ctx.Err()
 }
@@ -395,7 +398,7 @@ func (t *Tailer) identifyTimeline(ctx context.Context) error {
 	if valid && d.from.GTIDs != nil && head.End.GTIDs != nil {
 		valid, err = probePosition(ctx, t.cfg, head.End)
 		if err != nil && !errors.Is(err, ErrPurged) {
-			return fmt.Errorf("%w: %s", errConnectionLost, err.Error()) // refreshServer reports a permanent cause
+			return fmt.Errorf("%w: %w", errConnectionLost, problem.Quote(err)) // refreshServer reports a permanent cause
 		}
 	}
 	if d.catalog = catalog; valid {
@@ -472,7 +475,8 @@ func (t *Tailer) leaveChain(err error) error {
 	}
 	d.chain = stream.cursor.Segment()
 	if errors.Is(err, io.EOF) || errors.Is(err, errLeaveChain) {
-		err = fmt.Errorf("the events up to segment %s do not continue position %s; run cdcd archive verify NAME", d.chain.Name, t.last)
+		err = problem.Kind{Advice: problem.Advise("run %s", problem.VerifyArchive())}.
+			Errorf("the events up to segment %s do not continue position %s", d.chain.Name, t.last)
 	}
 	if r.inTxn {
 		return fmt.Errorf("%w: %w", ErrArchive, err)

@@ -14,6 +14,7 @@ import (
 	"cdcd/internal/mark"
 	"cdcd/internal/position"
 	"cdcd/internal/position/loss"
+	"cdcd/internal/problem"
 )
 
 // seam is a position at which a Tailer leaves the archived binlog of one timeline for another
@@ -78,12 +79,12 @@ func (t *Tailer) checkSeam(ctx context.Context, start event.Position, next *arch
 	}
 	if len(txns) == 0 {
 		t.detour.uncompared = true
-		t.cfg.Marks.Add(mark.OfAll(loss.Uncompared.Mark()), "the binlog archive changes to a history that cdcd cannot compare, so a restore would go unnoticed")
+		t.cfg.Marks.Add(mark.OfAll(loss.MarkOf(problem.Uncompared)), "the binlog archive changes to a history that cdcd cannot compare, so a restore would go unnoticed")
 		return nil
 	}
 	server, err := inspectHistory(ctx, t.cfg)
 	if err != nil {
-		return fmt.Errorf("%w: %s", errConnectionLost, err.Error()) // refreshServer reports a permanent cause
+		return fmt.Errorf("%w: %w", errConnectionLost, problem.Quote(err)) // refreshServer reports a permanent cause
 	}
 	// A primary's first file after a restore begins exactly where the histories part.
 	if primary := (position.Facts{ID: start.Server}); strings.HasSuffix(start.File, ".000001") && !server.Galera {

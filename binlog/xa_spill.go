@@ -8,10 +8,13 @@ import (
 	"io"
 	"os"
 	"slices"
+
+	"cdcd/internal/problem"
 )
 
 // ErrSpill means that the rows of an unresolved XA branch could not be buffered on disk.
-var ErrSpill = errors.New("cannot buffer the rows of an uncommitted XA transaction on disk; free space in the data directory (node.data)")
+var ErrSpill = problem.Kind{Code: "binlog.spill", Retry: problem.Never}.
+	New("cannot buffer the rows of an uncommitted XA transaction on disk; free space in the data directory (node.data)")
 
 // spillFile is a temporary file for the rows of XA branches that do not fit in memory. It is
 // created on first use and is readable only by its owner. If the operating system allows, the
@@ -60,7 +63,7 @@ func (s *spillFile) create() error {
 // wrapError returns an ErrSpill with the text of err. It keeps err out of the error chain,
 // because [Retryable] would mistake some file errors for a lost connection.
 func (s *spillFile) wrapError(err error) error {
-	return fmt.Errorf("directory %s: %w (%v)", cmp.Or(s.dir, os.TempDir()), ErrSpill, err) //nolint:errorlint // a wrapped I/O error could be retried like a network error
+	return fmt.Errorf("directory %s: %w (%w)", cmp.Or(s.dir, os.TempDir()), ErrSpill, problem.Quote(err)) // an I/O error must not pass for a network error
 }
 
 func (s *spillFile) append(e *extent, parts ...[]byte) error {

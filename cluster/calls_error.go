@@ -3,13 +3,16 @@ package cluster
 import (
 	"errors"
 
+	"cdcd/internal/problem"
+	"cdcd/internal/problem/frozen"
 	"cdcd/offsets"
 )
 
 // wireError is the JSON form of an error that is sent to another node.
 type wireError struct {
-	Code string `json:"code,omitempty"`
-	Text string `json:"text"`
+	Code  string         `json:"code,omitempty"`
+	Text  string         `json:"text"`
+	Cause problem.Report `json:"cause,omitzero"`
 	// Refused holds the per-connector errors of an offsets.PartialError.
 	Refused map[string]wireError `json:"refused,omitempty"`
 }
@@ -36,7 +39,7 @@ func encodeError(err error) *wireError {
 	if err == nil {
 		return nil
 	}
-	p := &wireError{Text: err.Error()}
+	p := &wireError{Text: problem.Explain(err, problem.Placeholder).Error(), Cause: problem.ReportOf(err)}
 	if partial, ok := errors.AsType[*offsets.PartialError](err); ok {
 		p.Refused = map[string]wireError{}
 		for name, err := range partial.Refused {
@@ -64,15 +67,18 @@ func (p *wireError) decode() error {
 		}
 		return partial
 	}
-	return &remoteError{text: p.Text, sentinel: errorCodes()[p.Code]}
+	return &remoteError{text: p.Text, cause: frozen.Recognize(p.Cause, p.Text), sentinel: errorCodes()[p.Code]}
 }
 
 // remoteError is an error received from another node. It matches a sentinel error in errors.Is
 // without adding that error's text to the message.
 type remoteError struct {
 	text     string
+	cause    problem.Report
 	sentinel error // the error that errors.Is matches; may be nil
 }
 
 func (e *remoteError) Error() string { return e.text }
 func (e *remoteError) Unwrap() error { return e.sentinel }
+
+func (e *remoteError) Problem() problem.Kind { return e.cause.Kind() }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 )
 
@@ -13,10 +14,10 @@ import (
 var (
 	// ErrNotStreaming means that the connector is not running, or is not ready to accept
 	// messages yet.
-	ErrNotStreaming = errors.New("the connector is not streaming")
+	ErrNotStreaming = problem.New("request.not-streaming", "the connector is not streaming")
 	// ErrBusy means that the connector did not accept the message in time. The message had no
 	// effect.
-	ErrBusy = errors.New("the connector is busy and did not accept the signal")
+	ErrBusy = problem.New("request.busy", "the connector is busy and did not accept the signal")
 	// ErrUseless means that the connector accepted the message but cannot act on some or all of
 	// it.
 	ErrUseless = errors.New("the connector cannot act on the signal")

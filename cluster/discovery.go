@@ -16,6 +16,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/internal/base/message"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 	"cdcd/retry"
 )
@@ -73,7 +74,7 @@ func (g *gate) isOpen() bool { return g.opened.Load() }
 
 // errClosedGate is returned if raft dials a peer before this node has found or bootstrapped its
 // cluster.
-var errClosedGate = errors.New("this node has not found its cluster yet")
+var errClosedGate = problem.New("node.no-cluster", "this node has not found its cluster yet")
 
 // Accept returns the next incoming raft connection. Until allowTraffic is called, it closes
 // every connection that arrives.
@@ -218,7 +219,7 @@ func (s *discovery) rejoinCluster(ctx context.Context, bootstrapped []string) (r
 		}
 	}
 	if err != nil {
-		return "", fmt.Errorf("this node's data directory is empty, and the node cannot rejoin the cluster yet: %w", err)
+		return "", problem.Errorf("node.empty", "this node's data directory is empty, and the node cannot rejoin the cluster yet: %w", err)
 	}
 	if err := n.votes.blockUntil(reply.From); err != nil {
 		return "", err

@@ -9,20 +9,21 @@ import (
 	"github.com/hashicorp/raft"
 
 	"cdcd/cluster/internal/wire"
+	"cdcd/internal/problem"
 )
 
 // Data directory errors.
 var (
 	// ErrLocked means that another process has the data directory open.
-	ErrLocked = errors.New("the data directory is in use by another process")
+	ErrLocked = problem.New("node.identity", "the data directory is in use by another process")
 	// ErrForeign means that the data directory belongs to another node or cluster.
-	ErrForeign = errors.New("the data directory belongs to another node or cluster")
+	ErrForeign = problem.New("node.identity", "the data directory belongs to another node or cluster")
 	// ErrNewerFormat means that a newer version of cdcd wrote the data directory.
-	ErrNewerFormat = errors.New("the data directory was written by a newer version of cdcd")
+	ErrNewerFormat = problem.New("node.newer-format", "the data directory was written by a newer version of cdcd")
 	// ErrDiskFull means that there is no space left in the data directory.
 	ErrDiskFull = errors.New("no space left in the data directory; free some space and restart the node")
 	// ErrStorage means that the raft log could not be written or read. It is fatal to the node.
-	ErrStorage = errors.New("raft log storage failed")
+	ErrStorage = problem.New("node.storage", "raft log storage failed")
 )
 
 // Errors from calls to a node, in addition to those of package offsets.
@@ -35,16 +36,16 @@ var (
 	// ErrClosed means that the node was closed.
 	ErrClosed = errors.New("the node is closed")
 	// ErrTwin means that two processes use the same node id.
-	ErrTwin = errors.New("two nodes have the same id")
+	ErrTwin = problem.New("node.identity", "two nodes have the same id")
 	// ErrPeers means that the nodes of a new cluster have different peer lists.
-	ErrPeers = errors.New("cluster.peers must list the same nodes on every node")
+	ErrPeers = problem.New("node.identity", "cluster.peers must list the same nodes on every node")
 	// ErrQuorum means that the change would leave the cluster without a majority or a leader.
-	ErrQuorum = errors.New("unsafe cluster change")
+	ErrQuorum = problem.New("request.unsafe", "unsafe cluster change")
 	// ErrOldRelease means that "cdcd cluster finalize" failed because a node still runs an
 	// older release.
-	ErrOldRelease = errors.New("the cluster cannot be finalized yet")
+	ErrOldRelease = problem.New("cluster.not-finalized", "the cluster cannot be finalized yet")
 	// ErrUnknownNode means that the node is not a member of the cluster.
-	ErrUnknownNode = errors.New("there is no such node in the cluster")
+	ErrUnknownNode = problem.New("request.not-found", "there is no such node in the cluster")
 )
 
 // translateRaftError converts a raft error to one of this package's errors.

@@ -10,6 +10,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 )
 
@@ -93,9 +94,10 @@ type SourceReport struct {
 
 // ArchiveReport describes a connector's binlog archive and its archiver.
 type ArchiveReport struct {
-	State string `json:"state"` // starting, archiving, retrying, full or failed
-	Node  string `json:"node"`
-	Error string `json:"error,omitempty"`
+	State string       `json:"state"` // starting, archiving, retrying, full or failed
+	Node  string       `json:"node"`
+	Error string       `json:"error,omitempty"`
+	Code  problem.Code `json:"code,omitempty"` // the code of Error
 	// From and To are the ends of the newest range without a gap. Oldest and Newest are their times.
 	From   string    `json:"from,omitempty"`
 	To     string    `json:"to,omitempty"`

@@ -65,7 +65,7 @@ func (o outage) describe(c ConnectorView, now time.Time) *status.Outage {
 	}
 	var out status.Outage
 	if c.Error == "" || c.Run != nil && c.Run.Planned {
-		out.Error, out.FailedLink = o.failure.Error, o.failure.Run.FailedLink
+		out.Error, out.Cause, out.FailedLink = o.failure.Error, o.failure.Run.Cause, o.failure.Run.FailedLink
 	}
 	if !o.pendingSince.IsZero() && c.CommitLagSeconds == 0 {
 		out.CommitLagSeconds = now.Sub(o.pendingSince).Seconds()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 )
 
 func TestOutages_LastUntilTheConnectorRuns(t *testing.T) {
@@ -15,9 +16,9 @@ func TestOutages_LastUntilTheConnectorRuns(t *testing.T) {
 		want   string
 	}{
 		{Report{Generation: 1, Phase: "running", Error: "timeout", CommitLagSeconds: 17, N: 5}, "<nil>"},
-		{Report{Generation: 2, Phase: "starting"}, "&{timeout Target 18}"},
-		{Report{Generation: 2, Phase: "starting", Error: "refused", N: 5}, "&{  19}"},
-		{Report{Generation: 3, Phase: "starting", N: 6}, "&{refused Target 0}"},
+		{Report{Generation: 2, Phase: "starting"}, "timeout c.1 Target 18"},
+		{Report{Generation: 2, Phase: "starting", Error: "refused", N: 5}, "   19"},
+		{Report{Generation: 3, Phase: "starting", N: 6}, "refused c.2 Target 0"},
 		{Report{Generation: 3, Phase: "running"}, "<nil>"},
 		{Report{Generation: 4, Phase: "starting"}, "<nil>"},
 		{Report{Generation: 4, Phase: "starting", Error: "denied"}, "<nil>"},
@@ -26,9 +27,14 @@ func TestOutages_LastUntilTheConnectorRuns(t *testing.T) {
 	} {
 		r := step.report
 		r.Run, now = &status.RunReport{FailedLink: status.TargetLink}, now.Add(time.Second)
+		r.Run.Cause.Code = problem.Code(fmt.Sprint("c.", r.Generation))
 		all.record(map[string]Report{"shop": r}, now)
 		c := ConnectorView{Target: "running", Revision: r.Revision, Error: r.Error, CommitLagSeconds: r.CommitLagSeconds}
-		if got := fmt.Sprint(all["shop"].describe(c, now)); got != step.want {
+		got := "<nil>"
+		if o := all["shop"].describe(c, now); o != nil {
+			got = fmt.Sprintf("%s %s %s %v", o.Error, o.Cause.Code, o.FailedLink, o.CommitLagSeconds)
+		}
+		if got != step.want {
 			t.Errorf("step %d: got %s, want %s", i, got, step.want)
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"cdcd/internal/problem"
 )
 
 // Recovery restores a cluster that has lost its majority, by replacing the membership in the
@@ -185,7 +187,7 @@ func (n *Node) isExcluded(id string) (bool, error) {
 		return false, nil
 	}
 	if !n.raftStarted.Load() {
-		return false, errors.New("this node has not read its raft log yet, so it does not know the cluster's members")
+		return false, problem.New("node.starting", "this node has not read its raft log yet, so it does not know the cluster's members")
 	}
 	_, err := n.findMember(id)
 	if errors.Is(err, ErrUnknownNode) {

@@ -2,14 +2,14 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"slices"
 
+	"cdcd/internal/problem"
 	"cdcd/retry"
 )
 
 // errRemoved is returned by Ready after this node was removed from the cluster.
-var errRemoved = errors.New("this node was removed from the cluster: stop it and delete its data directory")
+var errRemoved = problem.New("node.removed", "this node was removed from the cluster: stop it and delete its data directory")
 
 // watchRemoval detects that this node was removed from the cluster. To raft, a removal looks
 // like a network partition. So while no leader is known, watchRemoval asks the peers whether

@@ -4,10 +4,12 @@ import (
 	"errors"
 
 	"github.com/hashicorp/raft"
+
+	"cdcd/internal/problem"
 )
 
 // errNoLeader is returned by Ready while no leader is known.
-var errNoLeader = errors.New("the cluster has no leader")
+var errNoLeader = problem.New("cluster.no-leader", "the cluster has no leader")
 
 // Ready returns nil if this node is either the leader and ready for requests, or a follower
 // that knows the leader. Otherwise it returns the reason why the node is not ready.
@@ -21,7 +23,7 @@ func (n *Node) Ready() error {
 	switch n.raft.State() {
 	case raft.Leader:
 		if !n.lead.isEstablished() {
-			return errors.New("the new leader is not ready yet")
+			return problem.New("node.starting", "the new leader is not ready yet")
 		}
 		return nil
 	case raft.Follower:

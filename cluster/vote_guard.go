@@ -6,6 +6,8 @@ import (
 
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+
+	"cdcd/internal/problem"
 )
 
 // A node that lost acknowledged entries must not vote until it has recovered them, even if it
@@ -41,7 +43,7 @@ const (
 // vote. It keeps voting blocked if the node restarts before it has caught up.
 const keyVotesFrom = "cdcdVotesFrom"
 
-var errNoVote = errors.New("this node lost its data directory and cannot vote until it has caught up with the raft log")
+var errNoVote = problem.New("node.empty", "this node lost its data directory and cannot vote until it has caught up with the raft log")
 
 // newVoteGuard wraps s. Voting is initially blocked in two cases:
 //   - The store is empty (fresh is true), so the node may have lost its data.

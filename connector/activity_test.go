@@ -19,6 +19,7 @@ import (
 	"cdcd/internal/contract/contractcheck"
 	"cdcd/internal/health/activity"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/internal/test/env/tier"
@@ -75,9 +76,8 @@ func TestActivity_Errors(t *testing.T) {
 		c.status.setSinkHealth(io.EOF)
 		virtual.Sleep(time.Minute)
 		m.endSession()
-		for _, err := range []error{snapshot.ErrOld, temporaryError{errDefinitionRead, "schema"}, temporaryError{errPositionSet, "signal"}, unavailable} {
-			class, _ := classifyError(err)
-			m.recordError(class, err)
+		for _, err := range []error{snapshot.ErrOld, errDefinitionRead, errPositionSet, unavailable} {
+			m.recordError(problem.ClassOf(err), err)
 		}
 		var got []string
 		for _, e := range m.Activity().Errors {
@@ -210,7 +210,7 @@ func TestActivity_FailedConnector(t *testing.T) {
 	server.Exec(t, "SET GLOBAL binlog_format = STATEMENT")
 	l.store = newLive().store // only a first start fails
 	l.run(t, cfg, 99, "", nil)
-	if got := classifyLink(err); got != status.BinlogLink || !strings.Contains(err.Error(), "binlog_format") {
+	if got := string(problem.Of(err).Link); got != status.BinlogLink || !strings.Contains(err.Error(), "binlog_format") {
 		t.Errorf("got the link %q for %v", got, err)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/problem"
 	"cdcd/internal/reset/rewind"
 	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/schema"
@@ -87,7 +88,7 @@ func (g *archiveRig) testStoreFailsInTransaction() {
 			g.moveStore(filepath.Join(g.t.TempDir(), "moved"))
 		}
 	}
-	if _, retryable := classifyError(err); !retryable || !errors.Is(err, binlog.ErrInterrupted) {
+	if retryable := problem.IsRetryable(err); !retryable || !errors.Is(err, binlog.ErrInterrupted) {
 		g.t.Fatalf("got %v, want a retryable interruption", err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"cdcd/connector/internal/routing"
 	"cdcd/connector/internal/userselect"
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/snapshot"
@@ -188,10 +189,10 @@ func afterStream(initial snapshot.OutputsFunc) snapshot.OutputsFunc {
 }
 
 // errTableMissing means that a blocking snapshot cannot read the rest of a table.
-var errTableMissing = errors.New("the table was dropped or renamed during the snapshot, or its definition is unknown, or it is no longer captured")
+var errTableMissing = problem.New("snapshot.table-missing", "the table was dropped or renamed during the snapshot, or its definition is unknown, or it is no longer captured")
 
 // errNoSnapshotTables means that every table in a signal was skipped.
-var errNoSnapshotTables = errors.New("none of the requested tables can be snapshotted")
+var errNoSnapshotTables = problem.New("signal.no-table", "none of the requested tables can be snapshotted")
 
 // newBlockingProgress returns the initial progress of a blocking snapshot. It logs and skips
 // tables that cannot be snapshotted.
@@ -357,5 +358,5 @@ func shouldAbortSnapshot(ctx context.Context, err error) bool {
 	if isSelectError(err) { // the signal's SELECT is at fault, not the table
 		return isInvalidSelect(err)
 	}
-	return !isRetryable(err)
+	return !problem.IsRetryable(err)
 }

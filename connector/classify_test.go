@@ -3,6 +3,7 @@ package connector
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -21,6 +22,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/contract/contractcheck"
+	"cdcd/internal/problem"
 	"cdcd/internal/server/failover"
 	"cdcd/offsets"
 	"cdcd/schema"
@@ -74,7 +76,7 @@ func TestClassify(t *testing.T) {
 	for _, c := range []struct {
 		why     string
 		retried int
-		class   string
+		class   problem.Class
 		errs    []error
 	}{
 		{"the server is unreachable", always, "source", []error{
@@ -132,6 +134,9 @@ func TestClassify(t *testing.T) {
 			&target.TooLargeError{}, &target.PartitionError{}, kafka.ErrOversize, contractcheck.ErrBroken,
 			registryError(t, 409, `{"error_code":409}`), registryError(t, 404, `{"error_code":40401}`), registryError(t, 403, `{"error_code":403}`),
 		}},
+		{"a select override is wrong", never, "fatal", []error{
+			&snapshot.SelectError{Err: serverErrors(1146)[0]}, &snapshot.SelectError{Err: errors.Join(snapshot.ErrChanged, serverErrors(1054)[0])},
+		}},
 		{"Kafka rejects a record", never, "sink", []error{&kafka.ProduceError{Class: kafka.Fatal, Err: kafkago.InvalidRecord}}},
 		{"an operator must change a setting", never, "fatal", append(serverErrors(1064, 1142),
 			source.ErrInClear, source.ErrNoView, ErrAction, kafka.ErrTooOld, kafka.ErrNoTopic)},
@@ -140,7 +145,8 @@ func TestClassify(t *testing.T) {
 	} {
 		for _, err := range c.errs {
 			for stage, past := range stages {
-				class, retryable := classifyError(past.markTemporary(fmt.Errorf("session: %w", err)))
+				ended := past.markTemporary(fmt.Errorf("session: %w", err))
+				class, retryable := problem.ClassOf(ended), problem.IsRetryable(ended)
 				if want := stage >= c.retried; retryable != want || (want || c.retried == never) && class != c.class {
 					t.Errorf("%s: %v, with %+v: got class %s, retryable %v; want %s, %v", c.why, err, past, class, retryable, c.class, want)
 				}
@@ -179,4 +185,20 @@ func TestDisruptions_DelayGrows(t *testing.T) {
 	f(&mysql.MyError{Code: mysql.ER_LOCK_WAIT_TIMEOUT}, time.Minute, 2*time.Minute)
 	f(errServerIDTaken, 0, 0)
 	f(nil, 0, 0)
+}
+
+// A server must lack the position before snapshot.mode=when_needed may discard it.
+func TestProblem_LossAndOtherServer(t *testing.T) {
+	f := func(lacksPosition, otherServer bool, errs ...error) {
+		t.Helper()
+		for _, err := range errs {
+			if k := problem.Of(err); k.Loss.LacksPosition() != lacksPosition || k.OtherServer != otherServer {
+				t.Errorf("%v: got %+v", err, k)
+			}
+		}
+	}
+	f(true, true, binlog.ErrPurged, source.ErrReset, divergedError{kind: problem.Forked})
+	f(true, false, ErrOtherServer)
+	f(false, true, binlog.ErrArchive, binlog.ErrDump, binlog.ErrBranchLost, source.ErrLagging, pipeline.ErrSplitMismatch)
+	f(false, false, binlog.ErrRefused, binlog.ErrIncident, ErrUndecided, ErrUndoneSplit, errUnloggedWrites, problem.Quote(binlog.ErrPurged))
 }

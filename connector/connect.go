@@ -13,7 +13,8 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
 	"cdcd/event"
-	"cdcd/internal/mark"
+	"cdcd/internal/position/loss"
+	"cdcd/internal/problem"
 	"cdcd/internal/server/failover"
 	"cdcd/source"
 )
@@ -67,7 +68,11 @@ func (r *runner) connect(ctx context.Context, cfg *config.Config, db *database) 
 }
 
 // errUnloggedWrites stops the connector, because a retry would hide the missing changes.
-var errUnloggedWrites = errors.New("the server of the stored position accepts writes without logging them; enable its binlog, restart the connector and run cdcd verify NAME --repair")
+var errUnloggedWrites = problem.Kind{
+	Code: "binlog.unlogged-writes", Link: problem.BinlogLink, Loss: problem.Unlogged,
+	Advice: problem.Advise("enable its binlog, restart the connector and run %s", problem.Repair()),
+}.
+	New("the server of the stored position accepts writes without logging them")
 
 // checkUnloggedWrites returns errUnloggedWrites if the server of the stored position runs without a
 // binlog. An Aurora reader is exempt: it has no binlog either, but cannot change any data. Another
@@ -91,15 +96,16 @@ func (r *runner) checkUnloggedWrites(ctx context.Context, db *database, findings
 			return err
 		}
 	}
-	r.markAll(ctx, mark.Unverified, "the server may have accepted writes without logging them", stored.State)
+	r.markAll(ctx, loss.MarkOf(problem.Unlogged), describeLoss(problem.Unlogged), stored.State)
 	if isOther {
-		return failover.SettingsError{Err: fmt.Errorf("%w. If this server has replaced the source, its writes are not logged, so run cdcd verify NAME --repair afterwards", findings)}
+		k := problem.Kind{Code: "binlog.unlogged-writes", Loss: problem.Unlogged, Advice: problem.Advise("run %s afterwards", problem.Repair())}
+		return failover.SettingsError{Err: k.Errorf("%w. If this server has replaced the source, its writes are not logged", findings)}
 	}
 	return fmt.Errorf("%w: %w", errUnloggedWrites, findings)
 }
 
 // errServerIDTaken is a [binlog.ErrServerID] that was detected without disconnecting the other replica.
-var errServerIDTaken = fmt.Errorf("%w. Waiting until the id is free", binlog.ErrServerID)
+var errServerIDTaken = problem.Errorf("source.server-id", "%w. Waiting until the id is free", binlog.ErrServerID)
 
 // claimServerID returns errServerIDTaken if a binlog dump would disconnect another connector of this
 // node, or the replica that has disconnected this connector. MySQL accepts connectors with equal ids,

@@ -15,6 +15,7 @@ import (
 	"cdcd/internal/base/panics"
 	"cdcd/internal/base/throttle"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/auto"
 	"cdcd/sink/target"
 	"cdcd/source"
@@ -133,11 +134,11 @@ func (c *Connector) Run(ctx context.Context) error {
 const unwindTimeout = 10 * time.Second
 
 func (c *Connector) onPanic(err *panics.Error) {
-	class := "panic"
+	class := problem.Panic
 	if err.Unwrap() != nil { // a deliberate panics.Abort, not a bug
-		class = "fatal"
+		class = problem.Fatal
 	}
 	c.deps.Metrics.recordError(class, err)
-	c.deps.Logger.Error("connector failed", zap.String("class", class), zap.Error(err),
+	c.deps.Logger.Error("connector failed", zap.String("class", string(class)), zap.Error(err),
 		zap.Stringer("position", c.Status().State.Position), zap.String("stack", err.Stack))
 }

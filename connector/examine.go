@@ -18,6 +18,7 @@ import (
 	"cdcd/internal/contract/contractcheck"
 	"cdcd/internal/hide/columnlist"
 	"cdcd/internal/large"
+	"cdcd/internal/problem"
 	"cdcd/internal/server/failover"
 	"cdcd/internal/server/monitor"
 	"cdcd/schema"
@@ -248,7 +249,7 @@ func examineRegistry(ctx context.Context, c registry.Config) (r target.Report) {
 		err = unavailable.Err
 	}
 	if err != nil {
-		return fatalReport(fmt.Errorf("the schema registry at %s cannot be used: %w", address, err))
+		return fatalReport(problem.Errorf("registry.unusable", "the schema registry at %s cannot be used: %w", address, err))
 	}
 	r.Facts = append(r.Facts, "the schema registry is reachable at "+address)
 	put := func(path, body string) string {

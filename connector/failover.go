@@ -15,6 +15,7 @@ import (
 	"cdcd/internal/position"
 	"cdcd/internal/position/errant"
 	"cdcd/internal/position/loss"
+	"cdcd/internal/problem"
 	"cdcd/source"
 )
 
@@ -152,7 +153,7 @@ func (t *translator) fingerprintConfig(srv *source.Server, info source.ServerInf
 }
 
 func (t *translator) warnUndetectedRestore(cause error) {
-	t.marks.Warn(t.log, mark.OfAll(loss.Uncompared.Mark()),
+	t.marks.Warn(t.log, mark.OfAll(loss.MarkOf(problem.Uncompared)),
 		"a restored primary may go undetected until the connector has read one of its transactions", zap.Error(cause))
 }
 
@@ -216,4 +217,8 @@ func (t *translator) omitErrant(info source.ServerInfo, p *event.Progress) (*eve
 
 // ErrOtherServer means that a stored position belongs to another server and cannot be
 // translated.
-var ErrOtherServer = errors.New("the server was replaced; point database.hostname at the original server, or start over with cdcd offsets reset NAME --to now, then run cdcd verify NAME --repair")
+var ErrOtherServer = problem.Kind{
+	Code: "position.other-server", Retry: problem.Always, Class: problem.Source, Loss: problem.Foreign,
+	Advice: problem.StartOver("point database.hostname at the original server, or"),
+}.
+	New("the server was replaced")

@@ -11,6 +11,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/pipeline"
+	"cdcd/internal/problem"
 	"cdcd/source"
 )
 
@@ -61,7 +62,8 @@ type heartbeatAction struct {
 }
 
 // ErrAction means that heartbeat.action.query failed permanently.
-var ErrAction = errors.New("heartbeat.action.query: the server rejected the statement")
+var ErrAction = problem.Kind{Code: "source.statement", Retry: problem.Never}.
+	New("heartbeat.action.query: the server rejected the statement")
 
 // run executes heartbeat.action.query once, if the connector is still assigned to this process.
 // The check is needed because the database, unlike Kafka, does not fence a process that has

@@ -15,6 +15,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/pipeline"
+	"cdcd/internal/problem"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/offsets"
@@ -63,7 +64,7 @@ func TestAction_Failures(t *testing.T) {
 		if text := fmt.Sprint(err, logs.All()); strings.Contains(text, "s3cret") {
 			t.Error(text)
 		}
-		if _, again := classifyError(err); err != nil && again {
+		if again := problem.IsRetryable(err); err != nil && again {
 			t.Errorf("%v is tried again", err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/hide/ledger"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/source"
@@ -41,7 +42,7 @@ func (s *session) isPending(ctx context.Context, id schema.ID) (bool, error) {
 	}
 	current, err := s.loadCurrentTables(ctx, []schema.ID{id})
 	if err != nil {
-		return false, fmt.Errorf("%w: %s", errTableQuery, err.Error())
+		return false, fmt.Errorf("%w: %w", errTableQuery, problem.Quote(err))
 	}
 	return current.Table(id) != nil, nil
 }

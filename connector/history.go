@@ -13,6 +13,7 @@ import (
 	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
+	"cdcd/internal/problem"
 	"cdcd/internal/prune"
 	"cdcd/offsets"
 	"cdcd/retry"
@@ -134,7 +135,7 @@ func (o *output) replaceHistory(ctx context.Context, p *plan.Plan, tables []*sch
 		needed, fix = prune.Floor(tables), "delete the state topic, "+fix
 	}
 	if schema.New().Restore(tables, needed) != nil {
-		return fmt.Errorf("version %d of the schema history was pruned, and the state topic cannot restore it; %s, and start the connector", needed, fix)
+		return problem.Errorf("history.pruned", "version %d of the schema history was pruned, and the state topic cannot restore it; %s, and start the connector", needed, fix)
 	}
 	p.History = max(p.History, needed)
 	if _, err := o.loadHistory(ctx, 0); err != nil { // deletes all entries
@@ -146,7 +147,8 @@ func (o *output) replaceHistory(ctx context.Context, p *plan.Plan, tables []*sch
 // checkPrunedLevel rejects a pruned state topic below level 4, because release 0.3 ignores the floor.
 func (o *output) checkPrunedLevel(tables []*schema.Table) error {
 	if prune.Floor(tables) > 0 && !o.hasLevel(offsets.Level4) {
-		return temporaryError{fmt.Errorf("%w: the state topic has a pruned schema history; upgrade all nodes and run cdcd cluster finalize", offsets.ErrLevel), "cluster"}
+		return problem.Kind{Code: "history.needs-upgrade", Retry: problem.Always, Class: problem.Cluster}.
+			Errorf("%w: the state topic has a pruned schema history; upgrade all nodes and run cdcd cluster finalize", offsets.ErrLevel)
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"cdcd/connector/internal/plan"
+	"cdcd/internal/problem"
 	"cdcd/internal/prune"
 	"cdcd/offsets"
 	"cdcd/schema"
@@ -52,7 +53,7 @@ func TestLoadStartHistory_PrunedTopicWaitsForFinalize(t *testing.T) {
 	store := &restoredStore{Memory: &Memory{tables: []*schema.Table{{Version: 5}}}, level: offsets.Level3}
 	sink := historySink{tables: []*schema.Table{{Version: 300}, {Version: 1, Pruned: 300}}}
 	s := session{plan: plan.Plan{Action: plan.Resume, History: 300, InRaft: 5}, out: &output{store: store, sink: sink}}
-	if _, err := s.loadStartHistory(t.Context()); !errors.Is(err, offsets.ErrLevel) || !isRetryable(err) || len(store.tables) != 1 {
+	if _, err := s.loadStartHistory(t.Context()); !errors.Is(err, offsets.ErrLevel) || !problem.IsRetryable(err) || len(store.tables) != 1 {
 		t.Fatalf("got %v and %d entries, want a retryable ErrLevel and no change", err, len(store.tables))
 	}
 	store.level = offsets.Level4

@@ -13,7 +13,7 @@ import (
 	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/routing"
 	"cdcd/internal/hide/ledger"
-	"cdcd/internal/mark"
+	"cdcd/internal/problem/frozen"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -116,7 +116,7 @@ func (s *session) loadBackfillTables(ctx context.Context) error {
 	}
 	arrival := ledger.Added
 	for _, m := range s.marks.List() {
-		if id := m.Output.Table; m.Unverifiable == mark.UnknownDefinition && s.at.tracker.Table(id) == nil && !s.backfill.Failed(id) {
+		if id := m.Output.Table; m.Unverifiable == frozen.UnknownDefinition && s.at.tracker.Table(id) == nil && !s.backfill.Failed(id) {
 			missing[id], arrival = true, ledger.Adopted // an unlogged rename may have given hidden data this name
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -33,7 +34,7 @@ func (o *viewOpener) beginConsistent(ctx context.Context, srv *source.Server, v 
 		return v.beginMariaDB(ctx, srv)
 	}
 	if v.low.Position.GTIDs == nil {
-		return fmt.Errorf("%w: without GTIDs, a snapshot must block writes briefly to determine its binlog position; "+
+		return problem.Errorf("snapshot.no-view", "%w: without GTIDs, a snapshot must block writes briefly to determine its binlog position; "+
 			"set snapshot.locking.mode=minimal, or gtid_mode=ON", source.ErrNoView)
 	}
 	if err := v.beginTransactions(ctx); err != nil {
@@ -129,7 +130,7 @@ func (o *viewOpener) acquireLock(ctx context.Context, lock *source.Server, mode 
 	case err == nil:
 		return nil
 	case isPrivilegeError(err):
-		return fmt.Errorf("%w: the account is not allowed to run %s; grant it RELOAD (and LOCK TABLES on a managed server), or set snapshot.locking.mode=none if GTIDs are enabled: %w", source.ErrNoView, statement, err)
+		return problem.Errorf("snapshot.no-view", "%w: the account is not allowed to run %s; grant it RELOAD (and LOCK TABLES on a managed server), or set snapshot.locking.mode=none if GTIDs are enabled: %w", source.ErrNoView, statement, err)
 	case source.HasCode(err, mysql.ER_PARSE_ERROR):
 		return fmt.Errorf("%w: %s requires Percona Server; set snapshot.locking.mode=minimal", source.ErrNoView, statement)
 	}

@@ -12,13 +12,14 @@ import (
 	"cdcd/connector/property"
 	"cdcd/connector/signal"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/repair"
 	"cdcd/retry"
 )
 
 // ErrRevoked is the cancellation cause for all connectors of a node that the cluster no longer
 // permits to run connectors. They stop without flushing.
-var ErrRevoked = errors.New("this node's permission to run connectors has expired, because the cluster leader did not renew it")
+var ErrRevoked = problem.New("node.revoked", "this node's permission to run connectors has expired, because the cluster leader did not renew it")
 
 // errReplaced is the cancellation cause for a connector whose assignment to this node was
 // removed or changed. Its buffered records are still delivered.
@@ -283,6 +284,11 @@ type DeferredBuildError struct{ Build func() (*Connector, error) }
 
 // Error returns the status text that is shown until Build has run.
 func (*DeferredBuildError) Error() string { return "reading the configuration's secrets" }
+
+// Problem implements [problem.Typed].
+func (*DeferredBuildError) Problem() problem.Kind {
+	return problem.Kind{Code: "secret.unavailable"}
+}
 
 // minBuildBackoff and maxBuildBackoff bound the delay between calls of Build.
 const minBuildBackoff, maxBuildBackoff = time.Second, 15 * time.Second

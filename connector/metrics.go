@@ -14,6 +14,7 @@ import (
 	"cdcd/internal/health/activity"
 	"cdcd/internal/health/status"
 	"cdcd/internal/large"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/auto"
 	"cdcd/schema"
 	"cdcd/sink/format"
@@ -189,10 +190,10 @@ func (m *Metrics) recordCommit(s event.State) {
 }
 
 // recordError records the error that ended a session.
-func (m *Metrics) recordError(class string, err error) {
-	m.errors.WithLabelValues(class).Inc()
+func (m *Metrics) recordError(class problem.Class, err error) {
+	m.errors.WithLabelValues(string(class)).Inc()
 	m.stream.recordSessionEnd(class)
-	if !isPlannedRestart(class) {
+	if !class.IsPlanned() {
 		m.activity.RecordError(err, time.Now())
 	}
 }

@@ -3,7 +3,6 @@ package connector
 import (
 	"cmp"
 	"maps"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
+	"cdcd/internal/problem"
 )
 
 // streamStats holds the values that only Debezium's metrics need. None is updated per row.
@@ -84,13 +84,13 @@ func (s *streamStats) recordEvent(now time.Time, count int) {
 
 // recordSessionEnd records the error class of a session. A planned restart or an unavailable target
 // is no disconnect, because Debezium would keep its binlog connection.
-func (s *streamStats) recordSessionEnd(class string) {
-	if class == "rollback" {
+func (s *streamStats) recordSessionEnd(class problem.Class) {
+	if class == problem.Rollback {
 		s.rollbacks.Add(1)
 	}
-	if slices.Contains([]string{"sink", "takeover", "registry", "store"}, class) {
+	if class.IsDelivery() {
 		s.targetFailure.setOnce(time.Now())
-	} else if !isPlannedRestart(class) {
+	} else if !class.IsPlanned() {
 		s.targetFailure.unset()
 		s.setConnected(false)
 		s.firstFailure.setOnce(time.Now()) // after a move, there is no last event to count from

@@ -14,6 +14,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/internal/test/env/virtual"
 )
@@ -148,7 +149,7 @@ func TestStreamingMetrics_TargetRetryLoop(t *testing.T) {
 			}
 			for range 3 {
 				m.endSession()
-				m.recordError(class, io.EOF)
+				m.recordError(problem.Class(class), io.EOF)
 				virtual.Sleep(time.Second)
 				m.stream.setSinkHealth(nil)
 				m.recordCommit(event.State{})

@@ -10,6 +10,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/schema"
 )
@@ -56,7 +57,7 @@ func TestPipeline_RollbackEndsTheSession(t *testing.T) {
 		if got := slices.Sorted(maps.Keys(r.memory.rolledBack)); !slices.Equal(got, undone) {
 			t.Errorf("%s: undone is %v", group, got)
 		}
-		if class, again := classifyError(err); again != (want == nil) {
+		if class, again := problem.ClassOf(err), problem.IsRetryable(err); again != (want == nil) {
 			t.Errorf("%s: class %s, again %v", group, class, again)
 		}
 	}

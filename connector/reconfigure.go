@@ -16,6 +16,7 @@ import (
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 	"cdcd/schema"
 )
@@ -231,7 +232,7 @@ func (r *reconfiguration) handleAddedTables(ctx context.Context, lists string) e
 		ids = append(ids, id)
 		return false
 	})))
-	if err != nil && (isRetryable(err) || ctx.Err() != nil || r.cfg.Snapshot.NewTables) {
+	if err != nil && (problem.IsRetryable(err) || ctx.Err() != nil || r.cfg.Snapshot.NewTables) {
 		return fmt.Errorf("find the added tables: %w", err)
 	}
 	// The topic of a dropped table lacks its deletes too.

@@ -12,12 +12,12 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/base/message"
 	"cdcd/internal/hide/ledger"
 	"cdcd/internal/mark"
 	"cdcd/internal/position"
 	"cdcd/internal/position/gtid"
-	"cdcd/internal/reset/rewind"
+	"cdcd/internal/problem"
+	"cdcd/internal/problem/frozen"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -25,7 +25,8 @@ import (
 // errDefinitionRead explains the restart after the server was queried for a missing table
 // definition. The next session uses that definition. If the definition was unusable, it
 // skips the table, as configured.
-var errDefinitionRead = errors.New("restarting after a missing table definition was requested from the server")
+var errDefinitionRead = problem.Kind{Code: "table.reloaded", Retry: problem.Always, Class: problem.Schema}.
+	New("restarting after a missing table definition was requested from the server")
 
 // recoverDefinition handles an error caused by binlog rows whose table definition is unknown.
 // It reads the table's current definition from the server.
@@ -42,7 +43,9 @@ func (r *binlogReader) recoverDefinition(ctx context.Context, instance string, e
 	case !ok, r.deps.Earliest, errors.Is(err, schema.ErrRows), errors.Is(err, ledger.ErrExposed), errors.Is(err, errTableQuery):
 		return outcome{}, err
 	case u.Map == nil:
-		return outcome{}, fmt.Errorf("%w. Cannot determine which tables the statement changes, so set the new definition of each with %s (if it changes no table, pass the current definition of any table)", err, schemaSetCommand(r.cfg.Name, "DB.TABLE", u.Group))
+		advice := problem.Advise("Cannot determine which tables the statement changes, so set the new definition of each with %s "+
+			"(if it changes no table, pass the current definition of any table)", problem.SetSchema("DB.TABLE", u.Group))
+		return outcome{}, problem.Kind{Advice: advice}.Wrap(err)
 	case slices.ContainsFunc(r.memory.recovered, func(t *schema.Table) bool { return t.ID == u.Table && t.From == u.Group }):
 		return outcome{}, fmt.Errorf("%w. This definition was already read from the server for transaction %s and later", err, u.Group)
 	}
@@ -51,6 +54,7 @@ func (r *binlogReader) recoverDefinition(ctx context.Context, instance string, e
 		r.marks.Add(mark.Of(mark.Values, u.Table).At(u.Group), "DDL that the binlog lacks has changed the table, and may have changed its existing values")
 	}
 	t, rejection, queryErr := r.verifyDefinition(ctx, instance, u)
+	setSchema := problem.SetSchema(u.Table.String(), u.Group)
 	switch {
 	case queryErr != nil:
 		return outcome{}, queryErr
@@ -62,28 +66,22 @@ func (r *binlogReader) recoverDefinition(ctx context.Context, instance string, e
 	case r.maySkip(u.Table, err):
 		r.memory.unrecoverable[u.Table] = true
 	case source.IsNoSuchTable(rejection):
-		return outcome{}, fmt.Errorf("%w. The table no longer exists on the server, so stop capturing it, or supply its definition at that binlog position with %s", err,
-			schemaSetCommand(r.cfg.Name, u.Table.String(), u.Group))
+		advice := problem.Advise("The table no longer exists on the server, so stop capturing it, or supply its definition at that binlog position with %s", setSchema)
+		return outcome{}, problem.Kind{Advice: advice}.Wrap(err)
 	case source.IsDenied(rejection):
-		return outcome{}, fmt.Errorf("%w. The account lacks the privilege to read the table definition: %w", err, rejection)
+		return outcome{}, problem.Errorf("table.definition-denied", "%w. The account lacks the privilege to read the table definition: %w", err, rejection)
 	default:
-		return outcome{}, fmt.Errorf("%w, and the server's current definition cannot be used: %w. Supply the table's definition at that binlog position with %s", err, rejection,
-			schemaSetCommand(r.cfg.Name, u.Table.String(), u.Group))
+		advice := problem.Advise("Supply the table's definition at that binlog position with %s", setSchema)
+		return outcome{}, problem.Kind{Advice: advice}.Errorf("%w, and the server's current definition cannot be used: %w", err, rejection)
 	}
-	return outcome{"schema", fmt.Errorf("%w: %s", errDefinitionRead, u.Table)}, nil
+	return outcome{fmt.Errorf("%w: %s", errDefinitionRead, u.Table)}, nil
 }
 
 // maySkip reports whether the configuration allows skipping the rows of a table after err. That does
 // not apply if only a reset has made the table unknown, because its later rows would be skipped too.
 func (r *binlogReader) maySkip(id schema.ID, err error) bool {
-	unknown := errors.Is(err, schema.ErrUnknownTable) && !rewind.IsForgotten(err)
+	unknown := errors.Is(err, schema.ErrUnknownTable) && !frozen.QuotesForgotten(err)
 	return unknown && r.cfg.UnknownTables.Skips() && !r.memory.unrecoverable[id] && !r.cfg.Filter.HasContract(id)
-}
-
-// schemaSetCommand returns the command line that sets a table definition.
-func schemaSetCommand(connector, table, group string) string {
-	return fmt.Sprintf("cdcd schema set %s --table %s --from %s --file definition.sql",
-		message.ShellWord(connector), message.ShellWord(table), message.ShellWord(group))
 }
 
 // verifyDefinition reads the current definition of u.Table from the server, and checks that it
@@ -133,7 +131,7 @@ func readTable(ctx context.Context, q schema.Querier, tracker *schema.Tracker, u
 // isDefinitionUnavailable reports whether err means that the table has no readable definition,
 // as opposed to a transient query failure.
 func isDefinitionUnavailable(err error) bool {
-	return !isRetryable(err) || source.IsNoSuchTable(err)
+	return !problem.IsRetryable(err) || source.IsNoSuchTable(err)
 }
 
 // checkUnchanged verifies that no DDL changed u.Table between the binlog positions u.Before and
@@ -175,7 +173,7 @@ func (r *binlogReader) checkUnchanged(ctx context.Context, srv *source.Server, u
 func (r *binlogReader) warnNotSnapshotted(u *binlog.SchemaError) {
 	// A bare ErrUnknownTable, with no reason appended, means that the table was never in the
 	// schema history.
-	if r.cfg.Snapshot.EverCopies() && r.cfg.Name != "" && u.Error() == schema.ErrUnknownTable.Error() {
+	if r.cfg.Snapshot.EverCopies() && r.cfg.Name != "" && u.Err == schema.ErrUnknownTable { //nolint:errorlint // see above
 		r.log.Warn("the existing rows of a table were not snapshotted; run the given command to publish them",
 			zap.Stringer("table", u.Table), zap.String("command", snapshotCommand(r.cfg.Name, false, u.Table)))
 		r.marks.Add(mark.Of(mark.Incomplete, u.Table).At(u.Group), "the table was unknown during the initial snapshot")

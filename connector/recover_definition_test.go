@@ -8,6 +8,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/connector/config"
+	"cdcd/internal/problem"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/tier"
 	"cdcd/schema"
@@ -25,7 +26,7 @@ func TestDefine_NobodyAsked(t *testing.T) {
 			t.Errorf("%s: %v", what, got)
 		}
 		for _, p := range parts {
-			if !strings.Contains(got.Error(), p) {
+			if !strings.Contains(problem.Explain(got, "shop").Error(), p) {
 				t.Errorf("%s: %q is not in %v", what, p, got)
 			}
 		}

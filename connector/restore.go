@@ -12,6 +12,7 @@ import (
 	"cdcd/internal/mark"
 	"cdcd/internal/position"
 	"cdcd/internal/position/loss"
+	"cdcd/internal/problem"
 	"cdcd/internal/server"
 	"cdcd/internal/server/monitor"
 	"cdcd/offsets"
@@ -19,34 +20,33 @@ import (
 	"cdcd/source"
 )
 
-// The checks of a position report a [loss.Kind], and [loss.Decide] chooses the consequences.
+// The checks of a position report a [problem.Loss], and [loss.Decide] chooses the consequences.
 
 // divergedError is the [binlog.ErrPurged] of a failover or a restored copy that has lost transactions.
 type divergedError struct {
 	missing position.Set
-	kind    loss.Kind
+	kind    problem.Loss
 	role    loss.Role
 }
 
 func (e divergedError) Error() string {
-	return fmt.Sprintf("%v: it has continued without %s, which was read from the previous server; %s", binlog.ErrPurged, e.missing, server.RestoreAdvice)
+	return fmt.Sprintf("%v: it has continued without %s, which was read from the previous server", binlog.ErrPurged, e.missing)
+}
+
+func (e divergedError) Problem() problem.Kind {
+	return problem.Kind{Code: "position.restored", Loss: e.kind, Advice: problem.StartOver("")}
 }
 
 func (divergedError) Unwrap() error { return binlog.ErrPurged }
 
 // decideLoss applies [loss.Decide] to the error of a session.
 func (r *runner) decideLoss(err error) loss.Decision {
-	kind, role := loss.None, r.selector.Role()
-	switch diverged, ok := errors.AsType[divergedError](err); {
-	case errors.Is(err, binlog.ErrReplaced):
-		kind = loss.Replaced
-	case errors.Is(err, source.ErrReset):
-		kind = loss.Reset
-	case ok:
+	role := r.selector.Role()
+	if diverged, ok := errors.AsType[divergedError](err); ok {
 		diverged.role.Listed = role.Listed
-		kind, role = diverged.kind, diverged.role
+		role = diverged.role
 	}
-	return loss.Decide(kind, role)
+	return loss.Decide(problem.Of(err).Loss, role)
 }
 
 // rejectDiverged replaces an ErrLagging if the server will never receive the missing transactions. It adds
@@ -57,7 +57,7 @@ func (t *translator) rejectDiverged(ctx context.Context, srv *source.Server, inf
 	}
 	found := server.Server{Info: info, Replication: *monitor.CheckReplication(ctx, srv, info, &monitor.Config{Source: t.cfg.Source(), Filter: t.cfg.Filter})}
 	kind, role := loss.Classify(v), found.Role()
-	if kind == loss.Renumbered { // a dump would also fail with an ErrPurged
+	if kind == problem.Renumbered { // a dump would also fail with an ErrPurged
 		replicates, queryErr := server.IsReplicating(ctx, srv, info) // it needs no privilege
 		if queryErr != nil {
 			return errors.Join(err, queryErr)
@@ -67,10 +67,10 @@ func (t *translator) rejectDiverged(ctx context.Context, srv *source.Server, inf
 	switch {
 	case loss.Decide(kind, role).Action != loss.Wait:
 		return divergedError{v.Missing, kind, role}
-	case kind == loss.Renumbered && !role.Member:
+	case kind == problem.Renumbered && !role.Member:
 		return fmt.Errorf("%w. If this server was promoted, run STOP ALL SLAVES on it, because it has reused the sequence numbers of the missing transactions", err)
 	case !role.Receives():
-		return fmt.Errorf("%w. If this server is the new primary and will never receive them, %s", err, server.RestoreAdvice)
+		return problem.Kind{Advice: problem.StartOver("If this server is the new primary and will never receive them,")}.Wrap(err)
 	}
 	return err
 }
@@ -78,12 +78,20 @@ func (t *translator) rejectDiverged(ctx context.Context, srv *source.Server, inf
 // markFailure marks all outputs if the error of a session shows that published changes were undone. The
 // next session may find no evidence of that.
 func (r *runner) markFailure(ctx context.Context, err error) {
-	switch reason := r.decideLoss(err).Mark; {
-	case err == nil, isRetryable(err):
-	case reason != "":
-		r.markAll(ctx, reason, detect.LostTransactions, r.status.lastState())
-	case errors.Is(err, ErrUndecided), errors.Is(err, ErrUndoneSplit):
-		r.markAll(ctx, mark.Source, "the server rolled back a transaction whose rows were published", r.status.lastState())
+	if reason := r.decideLoss(err).Mark; reason != "" && !problem.IsRetryable(err) {
+		r.markAll(ctx, reason, describeLoss(problem.Of(err).Loss), r.status.lastState())
+	}
+}
+
+// describeLoss returns the cause for a mark.
+func describeLoss(l problem.Loss) string {
+	switch l {
+	case problem.RolledBack:
+		return "the server rolled back a transaction whose rows were published"
+	case problem.Unlogged:
+		return "the server may have accepted writes without logging them"
+	default:
+		return detect.LostTransactions
 	}
 }
 
@@ -110,7 +118,7 @@ func (t *checkedTracker) CheckUncompared(at event.Position) error {
 		return err
 	}
 	if len(s.memory.contradicted) > 0 { // only a start can discard them
-		return temporaryError{fmt.Errorf("%w: %s", errDefinitionRead, s.memory.contradicted[0]), "schema"}
+		return fmt.Errorf("%w: %s", errDefinitionRead, s.memory.contradicted[0])
 	}
 	detect.DoubtHistory(s.marks, at, uncomparedCause)
 	return nil
@@ -123,9 +131,9 @@ const contradictedCause = "the server has another definition of the table, as af
 func (s *session) checkDefinitions(ctx context.Context, b *startPoint, at event.Position, shouldKnow func(schema.ID) bool) error {
 	ids, err := s.newChecker(b).FindContradicted(ctx, at, shouldKnow)
 	if err != nil {
-		return fmt.Errorf("%w: %s", errTableQuery, err.Error()) // the tailer must not reconnect for its cause
+		return fmt.Errorf("%w: %w", errTableQuery, problem.Quote(err)) // the tailer must not reconnect for its cause
 	}
-	s.marks.Add(mark.Of(loss.Contradicted.Mark(), ids...).At(at.String()), contradictedCause)
+	s.marks.Add(mark.Of(loss.MarkOf(problem.Contradicted), ids...).At(at.String()), contradictedCause)
 	s.memory.contradicted = append(s.memory.contradicted, ids...)
 	return nil
 }
@@ -150,7 +158,7 @@ func (s *session) gainsFingerprint(translated event.Position) bool {
 // markFirstFingerprint ignores the levels at which raft drops every fingerprint.
 func (s *session) markFirstFingerprint(state event.State) {
 	if s.out.hasLevel(offsets.Level4) {
-		s.marks.Put(mark.After(state, mark.Output{}, loss.Uncompared.Mark(), uncomparedCause))
+		s.marks.Put(mark.After(state, mark.Output{}, loss.MarkOf(problem.Uncompared), uncomparedCause))
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	"cdcd/internal/mark"
 	"cdcd/internal/position"
 	"cdcd/internal/position/loss"
+	"cdcd/internal/problem"
 	"cdcd/internal/prune"
 	"cdcd/internal/reset/rewind"
 	"cdcd/internal/server"
@@ -54,9 +55,9 @@ type ResetPlan struct {
 	// Archived is set by [Offsets.Move] if only the binlog archive has the position.
 	Archived bool
 
-	loss           loss.Kind // of the replaced position
-	omitsBranches  bool      // see [rewind.Result.OmitsBranches]; Summary reports it too
-	fingerprintErr error     // a [binlog.ErrIncompleteFingerprint], which Summary reports too
+	loss           problem.Loss // of the replaced position
+	omitsBranches  bool         // see [rewind.Result.OmitsBranches]; Summary reports it too
+	fingerprintErr error        // a [binlog.ErrIncompleteFingerprint], which Summary reports too
 }
 
 // Rewind plans a reset to the first transaction, in binlog order, that committed at or after a
@@ -82,7 +83,7 @@ func (s Offsets) Prove(ctx context.Context, cfg config.Config, level offsets.Lev
 	if plan.Archived && errors.Is(err, binlog.ErrArchive) {
 		return ResetPlan{}, fmt.Errorf("%w: %w", source.ErrNoPlace, err)
 	}
-	if archiveMayRecover := plan.Archived && isRetryable(err) && !errors.Is(err, ErrNoReset); archiveMayRecover || errors.Is(err, ledger.ErrExposed) || ctx.Err() != nil {
+	if archiveMayRecover := plan.Archived && problem.IsRetryable(err) && !errors.Is(err, ErrNoReset); archiveMayRecover || errors.Is(err, ledger.ErrExposed) || ctx.Err() != nil {
 		return ResetPlan{}, err
 	}
 	reason := strings.NewReplacer(source.ErrNoPlace.Error()+": ", "", ErrNoReset.Error()+": ", "").Replace(err.Error())
@@ -145,7 +146,7 @@ func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offset
 	if err != nil && !errors.Is(err, binlog.ErrIncompleteFingerprint) {
 		return ResetPlan{}, err
 	}
-	if lost == loss.Uncompared { // a new fingerprint would hide that from the stream
+	if lost == problem.Uncompared { // a new fingerprint would hide that from the stream
 		state.Position.Fingerprint = keepWitnesses(last.Position.Fingerprint)
 	}
 	var summary string
@@ -299,7 +300,7 @@ func (s *serverProbe) checkStoredServer(ctx context.Context, stored event.Positi
 		same, err = source.HasOffset(ctx, s.srv, s.info, stored)
 		same = same && stored.File != ""
 	}
-	if !isPositionLost(err) && (err != nil || same) {
+	if !problem.Of(err).Loss.LacksPosition() && (err != nil || same) {
 		return err
 	}
 	return fmt.Errorf("%w: with a server list, a file and offset refer to the server of the stored position, which is unknown or unreachable; specify a time or a GTID set", ErrNoReset)
@@ -357,7 +358,7 @@ func (s *serverProbe) validPositions(ctx context.Context, keepAhead bool, positi
 		err = s.checkReached(ctx, p)
 		if keptAhead := keepAhead && errors.Is(err, source.ErrLagging) && s.mayLag(s.info, p); err == nil || keptAhead {
 			valid = append(valid, p)
-		} else if !isPositionLost(err) && !errors.Is(err, source.ErrLagging) {
+		} else if !problem.Of(err).Loss.LacksPosition() && !errors.Is(err, source.ErrLagging) {
 			return nil, err
 		}
 	}
@@ -366,19 +367,19 @@ func (s *serverProbe) validPositions(ctx context.Context, keepAhead bool, positi
 
 // findLoss returns the loss of a position that is about to be discarded. It includes the transactions that the
 // connector may have published before a rewind to p. valid is the last result of validPositions, which is for p.
-func (s *serverProbe) findLoss(p event.Position, valid []event.Position) loss.Kind {
+func (s *serverProbe) findLoss(p event.Position, valid []event.Position) problem.Loss {
 	switch {
 	case p.IsZero():
 	case len(valid) == 0, binlog.LacksWitness(s.info.Position, p):
-		return loss.Abandoned
+		return problem.Abandoned
 	case !s.compared:
-		return loss.Uncompared
+		return problem.Uncompared
 	}
-	return loss.None
+	return problem.NoLoss
 }
 
 // isUndone reports whether the result of findLoss means that the topics have changes that the server lacks.
-func isUndone(kind loss.Kind) bool { return kind.Mark() == mark.Source }
+func isUndone(kind problem.Loss) bool { return loss.MarkOf(kind) == mark.Source }
 
 // checkReached returns nil if the server has the transactions that were read before p.
 func (s *serverProbe) checkReached(ctx context.Context, p event.Position) error {

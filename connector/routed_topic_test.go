@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/internal/test/env/pipelinetest"
 	"cdcd/schema"
 	"cdcd/sink/format"
@@ -18,7 +19,7 @@ func TestRoutedTopic_InvalidNameIsFatal(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), `invalid topic name "Order Item"`) {
 			t.Fatalf("got %v, want the topic and %s", err, want)
 		}
-		if _, retry := classifyError(err); retry {
+		if retry := problem.IsRetryable(err); retry {
 			t.Errorf("the error is retried: %v", err)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
 
@@ -16,9 +15,9 @@ import (
 	"cdcd/connector/internal/plan"
 	"cdcd/event"
 	"cdcd/internal/archive/fallback"
-	"cdcd/internal/base/message"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/large"
+	"cdcd/internal/problem"
 	"cdcd/internal/server/failover"
 	"cdcd/retry"
 	"cdcd/schema"
@@ -135,7 +134,7 @@ func (r *runner) runSession(ctx context.Context, backoff *retry.Backoff) (again 
 		backoff.Reset()
 	}
 	if planned {
-		r.reportEnd(result.class, temporaryError{result.reason, result.class}, true)
+		r.reportEnd(result.reason, true)
 		return true, nil
 	}
 	again = r.handleFailure(err)
@@ -163,7 +162,7 @@ func (r *runner) runWatched(ctx context.Context) (_ outcome, err error) {
 
 // markTemporary applies [experience.markTemporary] to the error of s, which may be nil.
 func (r *runner) markTemporary(ctx context.Context, s *session, err error) error {
-	if isRetryable(err) || err == nil || ctx.Err() != nil {
+	if problem.IsRetryable(err) || err == nil || ctx.Err() != nil {
 		return err
 	}
 	resumed := s != nil && s.at != nil && !s.at.initial
@@ -178,69 +177,39 @@ func (r *runner) markTemporary(ctx context.Context, s *session, err error) error
 	return past.markTemporary(err)
 }
 
-// startsOverNotice marks an error from which the connector recovers without a reset.
-const startsOverNotice = "snapshot.mode takes a new snapshot instead, which publishes no deletes"
-
 // handleFailure remembers and reports the error of a session, and returns true if another may succeed.
 func (r *runner) handleFailure(err error) (retryable bool) {
 	if undone, ok := errors.AsType[*pipeline.RollbackError](err); ok && undone.Group != "" {
 		r.memory.rolledBack[undone.Group] = true
 	}
-	class, retryable := classifyError(err)
-	if r.cfg.Snapshot.StartsOver() && isPositionLost(err) && !r.memory.start.PositionLost {
+	k := problem.Of(err)
+	retryable = k.Retry == problem.Always
+	if r.cfg.Snapshot.StartsOver() && k.Loss.LacksPosition() && !r.memory.start.PositionLost {
 		r.memory.start.PositionLost, retryable = true, true
-		err = fmt.Errorf("%w. %s, so run cdcd verify %s --repair afterwards", err, startsOverNotice, message.ShellWord(r.cfg.Name))
+		err = problem.Kind{
+			Loss:   problem.Abandoned,
+			Advice: problem.Advise("run %s afterwards", problem.Repair()),
+		}.Errorf("%w. snapshot.mode takes a new snapshot instead, which publishes no deletes", problem.WithoutAdvice(err))
 	}
-	if r.cfg.Snapshot.Recovers() && strings.Contains(fmt.Sprint(err), "cdcd schema set") {
-		err = fmt.Errorf("%w. First replace snapshot.mode=recovery, which discards that definition at every start", err)
+	if r.cfg.Snapshot.Recovers() && problem.AdvisesSchema(err) {
+		err = problem.Kind{Advice: problem.Advise("First replace snapshot.mode=recovery, which discards that definition at every start")}.Wrap(err)
 	}
-	r.reportEnd(class, err, retryable)
+	r.reportEnd(err, retryable)
 	return retryable
 }
 
 // reportEnd puts the reason why a session has ended into the metrics, the status and the log.
-func (r *runner) reportEnd(class string, reason error, restarts bool) {
-	r.deps.Metrics.recordError(class, reason)
-	r.lastErr = adviceError{reason, r.cfg.Name}
+func (r *runner) reportEnd(reason error, restarts bool) {
+	class := problem.ClassOf(reason)
+	r.lastErr = problem.Explain(reason, r.cfg.Name)
+	r.deps.Metrics.recordError(class, r.lastErr)
 	if restarts {
 		r.status.setPhase(Starting, r.lastErr)
-		r.log.Warn("session ended; restarting from the last stored state", zap.String("class", class), zap.Error(r.lastErr))
+		r.log.Warn("session ended; restarting from the last stored state", zap.String("class", string(class)), zap.Error(r.lastErr))
 	} else {
 		r.status.setPhase(Failed, r.lastErr)
-		r.log.Error("connector failed", zap.String("class", class), zap.Error(r.lastErr))
+		r.log.Error("connector failed", zap.String("class", string(class)), zap.Error(r.lastErr))
 	}
-}
-
-// adviceError puts the connector's name into the commands that an error suggests. Lower layers do
-// not know the name, and write NAME. It also adds the stop that a reset requires, even of a failed connector.
-type adviceError struct {
-	err       error
-	connector string
-}
-
-func (e adviceError) Error() string {
-	return completeCommands(e.err.Error(), e.connector)
-}
-
-func (e adviceError) Unwrap() error { return e.err }
-
-func completeCommands(text, connector string) string {
-	name := message.ShellWord(connector)
-	text = strings.NewReplacer("offsets reset NAME ", "offsets reset "+name+" ", "schema set NAME ", "schema set "+name+" ", "cdcd verify NAME ", "cdcd verify "+name+" ").Replace(text)
-	text = strings.ReplaceAll(text, "cdcd archive verify NAME", "cdcd archive verify "+name)
-	if strings.Contains(text, "cdcd connectors stop") || strings.Contains(text, startsOverNotice) {
-		return text
-	}
-	for _, command := range []string{"offsets reset", "schema set"} {
-		if _, rest, found := strings.Cut(text, "cdcd "+command); found {
-			text += fmt.Sprintf(". The full order is: cdcd connectors stop %s, the %s, cdcd connectors resume %[1]s", name, command)
-			if strings.Contains(rest, "cdcd verify ") {
-				text += ", the repair"
-			}
-			break
-		}
-	}
-	return text
 }
 
 // madeProgress reports whether a later state covers more of the binlog or of a snapshot.
@@ -261,7 +230,8 @@ func madeProgress(before, after event.State) bool {
 
 // errUnresolved means that a ${...} reference in the configuration, such as a password, can no
 // longer be resolved.
-var errUnresolved = errors.New("cannot reload the configuration")
+var errUnresolved = problem.Kind{Code: "secret.reload", Generic: true, Retry: problem.Always, Class: problem.Login, Link: problem.NoLink}.
+	New("cannot reload the configuration")
 
 // reloadCredentials resolves the configuration's ${...} references again, because a password
 // may have been rotated. For the database, it updates the address, login and TLS settings. For

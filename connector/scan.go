@@ -3,7 +3,6 @@ package connector
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive/fallback"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -94,7 +94,8 @@ func (r *binlogReader) scanBinlog(ctx context.Context, b *startPoint, end event.
 const scanHeartbeat = 10 * time.Millisecond
 
 // errShortBinlog means that the binlog was probably reset after its end was queried.
-var errShortBinlog = errors.New("the binlog ends before the position that the server has reported")
+var errShortBinlog = problem.Kind{Code: "source.short-binlog", Retry: problem.Always, Class: problem.Source}.
+	New("the binlog ends before the position that the server has reported")
 
 // idleCounter detects a dump that will never reach its end position.
 type idleCounter struct {

@@ -2,7 +2,6 @@ package connector
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -19,6 +18,7 @@ import (
 	"cdcd/internal/base/panics"
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -115,16 +115,17 @@ func (t *checkedTracker) CheckSkippedDML(id schema.ID, before event.Position) er
 }
 
 // errTableQuery ends a session after a temporary failure. The next session applies the DDL again.
-var errTableQuery = errors.New("cannot query the definition of a changed table")
+var errTableQuery = problem.Kind{Code: "table.query", Retry: problem.Always, Class: problem.Source}.
+	New("cannot query the definition of a changed table")
 
 // CheckChanges checks the labels, definitions and foreign keys after a statement. An error restarts
 // the session. It does not wrap its cause, for which the reader would reconnect and apply the statement twice.
 func (t *checkedTracker) CheckChanges(d schema.DDL, before event.Position, changes []schema.Change) error {
 	if err := t.checker.ChangedLabels(t.ctx, d, before, changes); err != nil {
-		return fmt.Errorf("%w: %s", errTableQuery, err.Error())
+		return fmt.Errorf("%w: %w", errTableQuery, problem.Quote(err))
 	}
 	if err := t.checker.ChangedTables(t.ctx, d, before, changes); err != nil {
-		return fmt.Errorf("%w: %s", errTableQuery, err.Error())
+		return fmt.Errorf("%w: %w", errTableQuery, problem.Quote(err))
 	}
 	t.s.cascades.Follow(d, before, changes)
 	t.queueLabelChecks(changes, before, d.Group)

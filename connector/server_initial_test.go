@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"cdcd/connector/config"
+	"cdcd/internal/problem"
 	"cdcd/source"
 )
 
@@ -48,7 +49,7 @@ func testInitialRefused(t *testing.T, cfg config.Config) {
 			_ = s.Close()
 			t.Fatal("accepted")
 		}
-		if class, again := classifyError(err); !errors.Is(err, source.ErrInitial) || class != "fatal" || again {
+		if class, again := problem.ClassOf(err), problem.IsRetryable(err); !errors.Is(err, source.ErrInitial) || class != "fatal" || again {
 			t.Errorf("%v is %s, tried again: %v", err, class, again)
 		}
 		if text := err.Error(); strings.Contains(text, "s3cret") || !strings.Contains(text, "number 2 of 2 (error 1") {

@@ -3,20 +3,18 @@ package connector
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync/atomic"
 
 	"go.uber.org/zap"
 
-	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/connector/internal/detect"
-	"cdcd/connector/internal/pipeline"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/position"
 	"cdcd/internal/position/loss"
+	"cdcd/internal/problem"
 	"cdcd/internal/server/failover"
 	"cdcd/internal/server/monitor"
 	"cdcd/source"
@@ -41,16 +39,10 @@ func (r *runner) stopWatch(ctx context.Context, s *session, watch *serverWatch, 
 		return cause
 	case errors.Is(err, position.ErrReassigned) && s != nil && !s.translator.storesFingerprints:
 		return err // the next session would have no witness to compare on another server
-	case isUnresumable(err) && r.decideLoss(err).Action != loss.Stop:
+	case problem.Of(err).OtherServer && r.decideLoss(err).Action != loss.Stop:
 		return r.selector.Reject(err)
 	}
 	return err
-}
-
-// isUnresumable reports whether err means that this server's binlog cannot continue the stream.
-func isUnresumable(err error) bool {
-	causes := []error{binlog.ErrPurged, binlog.ErrArchive, binlog.ErrDump, binlog.ErrBranchLost, source.ErrReset, source.ErrLagging, pipeline.ErrSplitMismatch}
-	return !errors.Is(err, binlog.ErrRefused) && slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
 }
 
 // chooseServer points cfg at a server of the list that can resume from state, and watches that
@@ -89,8 +81,8 @@ func (r *runner) reportServer(address string) {
 		r.deps.Metrics.failovers.Inc()
 		r.log.Warn("failing over to another server", zap.String("from", previous), zap.String("server", address))
 	}
-	for _, problem := range r.selector.Problems {
-		r.log.Warn("a server of the list has a problem", zap.Error(problem))
+	for _, err := range r.selector.Problems {
+		r.log.Warn("a server of the list has a problem", zap.Error(err))
 	}
 	r.status.update(func(st *Status) { st.Server, st.Standbys = address, nil })
 }

@@ -89,8 +89,7 @@ func (s *session) queueIn(state *event.State) jobs.Queue {
 // outcome is the result of a phase that has not failed. The zero value continues the session. Any
 // other value is a planned restart from the stored state.
 type outcome struct {
-	class  string // labels the restart in logs and metrics
-	reason error  // explains it in the status
+	reason error // its class is a planned one
 }
 
 func (o outcome) restarts() bool { return o.reason != nil }

@@ -11,6 +11,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/proxy"
 	"cdcd/internal/test/env/tier"
@@ -44,7 +45,7 @@ func testTooLate(t *testing.T, server *mysqltest.Server) {
 	f := func(what string, cfg config.Config, use func(context.Context, config.Config) error) {
 		all.Go(func() {
 			err := use(t.Context(), cfg)
-			if _, again := classifyError(err); err == nil || !again {
+			if again := problem.IsRetryable(err); err == nil || !again {
 				t.Errorf("%s: got %v, want an error that is tried again", what, err)
 			}
 		})
@@ -120,7 +121,7 @@ func testStatementTime(t *testing.T, server *mysqltest.Server) {
 		s, err := source.Dial(t.Context(), cfg.Source())
 		if err == nil {
 			_ = s.Close()
-		} else if _, again := classifyError(err); !again || errors.Is(err, context.DeadlineExceeded) {
+		} else if again := problem.IsRetryable(err); !again || errors.Is(err, context.DeadlineExceeded) {
 			t.Fatal(err)
 		}
 	}

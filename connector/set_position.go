@@ -14,6 +14,7 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/event"
 	"cdcd/internal/hide/ledger"
+	"cdcd/internal/problem"
 	"cdcd/internal/reset/rewind"
 	"cdcd/offsets"
 	"cdcd/retry"
@@ -24,7 +25,8 @@ import (
 const maxRememberedMoves = 32
 
 // errPositionSet explains the restart after a set-binlog-position signal.
-var errPositionSet = errors.New("restarting after a set-binlog-position signal")
+var errPositionSet = problem.Kind{Code: "signal.position", Retry: problem.Always, Class: problem.Signal}.
+	New("restarting after a set-binlog-position signal")
 
 // setPosition applies a set-binlog-position signal. If the binlog cannot be read from the
 // requested position, the connector keeps its current position.
@@ -94,7 +96,7 @@ func (s *session) resolvePosition(ctx context.Context, m *incremental.MoveError)
 	err = backoff.Do(ctx, func() (bool, error) {
 		var err error
 		found, err = rewind.Locate(ctx, s.cfg.Source(), s.cfg.Archive, m.Target())
-		if err == nil || !isRetryable(err) || ctx.Err() != nil {
+		if err == nil || !problem.IsRetryable(err) || ctx.Err() != nil {
 			return false, err
 		}
 		s.log.Warn("cannot resolve a signal's binlog position on the server; retrying", zap.String("id", m.ID), zap.Error(err))

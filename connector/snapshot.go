@@ -18,6 +18,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/contract/publish"
+	"cdcd/internal/problem"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/snapshot"
@@ -56,7 +57,7 @@ func (s *session) startSnapshot(ctx context.Context, b *startPoint) (err error) 
 func (s *session) newInitialProgress(ctx context.Context, tracker *schema.Tracker) (_ *event.Progress, err error) {
 	for id, reason := range tracker.Unread() {
 		if snapshotsRows(&s.cfg, id) {
-			return nil, fmt.Errorf("snapshot table %s: cannot parse its definition: %s; exclude it with table.exclude.list", id, reason)
+			return nil, problem.Errorf("snapshot.unreadable-table", "snapshot table %s: cannot parse its definition: %s; exclude it with table.exclude.list", id, reason)
 		}
 	}
 	ids := routing.SelectIDs(tracker.Tables(), func(id schema.ID) bool { return snapshotsRows(&s.cfg, id) })
@@ -228,7 +229,7 @@ func (s *session) publishSnapshotRows(ctx context.Context) (outcome, error) {
 		return outcome{}, nil
 	}
 	if errors.Is(err, snapshot.ErrOld) {
-		return outcome{"snapshot", err}, nil
+		return outcome{err}, nil
 	}
 	return outcome{}, explainSelect(err)
 }
@@ -304,7 +305,7 @@ func (r *snapshotRetries) limit(err error, rows int64) error {
 	if r.failures++; r.failures < maxSnapshotAttempts {
 		return err
 	}
-	return fmt.Errorf("failed after %d attempts: %v", r.failures, err) //nolint:errorlint // not wrapped, so that it is not retried
+	return fmt.Errorf("failed after %d attempts: %w", r.failures, problem.Quote(err)) // so that it is not retried
 }
 
 // limitBlocking is like limit, but also gives up if a blocking snapshot finds the same difference from

@@ -16,6 +16,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/base/tablepattern"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/snapshot"
 	"cdcd/source"
@@ -32,7 +33,7 @@ func (s *session) checkHiddenTables(ctx context.Context, known []schema.ID) erro
 		_, err := s.srv.Query(ctx, "SELECT 1 FROM "+schema.Backquoted(id)+" LIMIT 0")
 		switch {
 		case source.IsDenied(err):
-			return fmt.Errorf("snapshot table %s, listed in table.include.list or a contract: %w; fix: %s If the table does not exist, run %s",
+			return problem.Errorf("snapshot.unreadable-table", "snapshot table %s, listed in table.include.list or a contract: %w; fix: %s If the table does not exist, run %s",
 				id, err, grantSelect(id, s.info), s.info.Host().GrantDatabase(id.Database, s.info.Account))
 		case err != nil && !source.IsNoSuchTable(err):
 			return err
@@ -80,7 +81,7 @@ func checkServer(info source.ServerInfo, cfg *config.Config) (err error) {
 	_, found := reviewServer(info, cfg)
 	for _, f := range found {
 		if f.Fatal {
-			err = errors.Join(err, errors.New(f.String()))
+			err = errors.Join(err, problem.New(f.Code, f.String()))
 		}
 	}
 	return err

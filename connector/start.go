@@ -16,6 +16,7 @@ import (
 	"cdcd/internal/base/panics"
 	"cdcd/internal/hide/ledger"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 	"cdcd/retry"
 	"cdcd/sink/format"
 )
@@ -138,7 +139,7 @@ func (r *runner) openSession(ctx context.Context, p plan.Plan, db *database, out
 func (r *runner) legacyFormat() (format.Config, error) {
 	f, warnings, err := r.cfg.LegacyFormat()
 	if err != nil {
-		return f, fmt.Errorf("cannot keep the record key encoding of cdcd 0.2 with this configuration; change the configuration, or set cdcd.key.compatibility=debezium: %w", err)
+		return f, problem.Errorf("config.key-compatibility", "cannot keep the record key encoding of cdcd 0.2 with this configuration; change the configuration, or set cdcd.key.compatibility=debezium: %w", err)
 	}
 	r.warnLegacy.Do(func() {
 		for _, w := range warnings {
@@ -172,7 +173,7 @@ func (s *session) load(ctx context.Context) (*startPoint, error) {
 func (s *session) hasReached(ctx context.Context, p event.Position) (bool, error) {
 	probe := serverProbe{translator{cfg: &s.cfg}, s.srv, s.info}
 	valid, err := probe.validPositions(ctx, false, p)
-	if err != nil && isRetryable(err) {
+	if err != nil && problem.IsRetryable(err) {
 		return false, err
 	}
 	return !isUndone(probe.findLoss(p, valid)), ctx.Err()

@@ -12,6 +12,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/health/activity"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 	"cdcd/internal/server/monitor"
 	"cdcd/snapshot"
 	"cdcd/source"
@@ -183,9 +184,9 @@ func (b *statusBoard) describeThrottle() string {
 func (s Status) Reason() error {
 	switch {
 	case s.Phase == Running && s.Source != nil:
-		return fmt.Errorf("source: %w", s.Source)
+		return activity.Source.Wrap(s.Source)
 	case (s.Phase == Running || s.Phase == Starting) && s.Sink != nil:
-		return fmt.Errorf("sink: %w", s.Sink)
+		return activity.Sink.Wrap(s.Sink)
 	case s.Phase == Running:
 		return nil
 	}
@@ -204,7 +205,7 @@ func (s Status) findFailingLink() string {
 	case errors.Is(reason, s.Sink):
 		return status.TargetLink
 	default:
-		return classifyLink(reason)
+		return string(problem.Of(reason).Link)
 	}
 }
 
@@ -214,8 +215,7 @@ func (s Status) isPlanned() bool {
 	if reason == nil || s.Phase == Failed {
 		return false
 	}
-	class, _ := classifyError(reason)
-	return isPlannedRestart(class) || isOwnershipLost(reason) || hasType[*DeferredBuildError](reason)
+	return problem.ClassOf(reason).IsPlanned() || isOwnershipLost(reason) || hasType[*DeferredBuildError](reason)
 }
 
 // Ready returns nil if the connector is running, its source and sink are healthy, and the

@@ -114,7 +114,7 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	}
 	endChannels()
 	if moved, ok := errors.AsType[*incremental.MoveError](err); ok {
-		return outcome{"signal", errPositionSet}, s.setPosition(ctx, result.State, moved)
+		return outcome{errPositionSet}, s.setPosition(ctx, result.State, moved)
 	}
 	if paused {
 		s.status.setSourceHealth(nil) // the closed tailer may have been reconnecting

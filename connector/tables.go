@@ -10,6 +10,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/internal/contract/contractcheck"
 	"cdcd/internal/contract/publish"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/source"
@@ -20,7 +21,7 @@ import (
 func EncodeTable(t *schema.Table) ([]byte, error) {
 	b, err := json.Marshal(t)
 	if err != nil {
-		return nil, fmt.Errorf("table %s: %w", t.ID, err)
+		return nil, problem.Locatef("table %s: %w", t.ID, err)
 	}
 	return b, nil
 }
@@ -68,7 +69,6 @@ func (s *session) contractTables(tracker *schema.Tracker) contractcheck.Tables {
 	return contractcheck.Tables{
 		Contracts: s.cfg.Format.Contracts, Encoder: s.encoder, Tracker: tracker, Logger: s.log,
 		SessionStart: s.info.Position, LoadTables: s.loadCurrentTables,
-		SetCommand: func(table, group string) string { return schemaSetCommand(s.cfg.Name, table, group) },
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"cdcd/connector/internal/messageid"
 	"cdcd/connector/internal/plan"
 	"cdcd/event"
-	"cdcd/internal/base/message"
+	"cdcd/internal/problem"
 	"cdcd/sink/target"
 )
 
@@ -17,14 +17,14 @@ import (
 // raft and Kafka. [Decide] appends the cdcd command that resolves each one.
 var (
 	// ErrStateLost means that raft has a position but Kafka has none.
-	ErrStateLost = errors.New("the state topic holds no position although the connector has written before")
+	ErrStateLost = problem.New("state.lost", "the state topic holds no position although the connector has written before")
 	// ErrStateBehind means that Kafka's position is older than the one in raft.
-	ErrStateBehind = errors.New("the position in the state topic is older than the one in raft, so Kafka has lost committed records")
+	ErrStateBehind = problem.New("state.behind", "the position in the state topic is older than the one in raft, so Kafka has lost committed records")
 	// ErrOtherDeployment means that another cdcd cluster has written to the state topic.
-	ErrOtherDeployment = errors.New("an unknown session has written to this connector's topics")
+	ErrOtherDeployment = problem.New("state.other-deployment", "an unknown session has written to this connector's topics")
 	// ErrNoKafkaState means that "cdcd offsets reset --to kafka" was run for a connector that
 	// does not store its binlog position in Kafka.
-	ErrNoKafkaState = errors.New("the offsets were reset to the position in Kafka, but this connector writes without Kafka transactions")
+	ErrNoKafkaState = problem.New("state.needs-transactions", "the offsets were reset to the position in Kafka, but this connector writes without Kafka transactions")
 )
 
 // takeover makes this process the connector's only writer and chooses the resume position from
@@ -159,17 +159,18 @@ func Decide(connector string, c target.Claim, known Stored) (event.State, error)
 	resetToKafka := unfenced && known.State.N == 0
 	raftIsLater := c.Last != nil && known.Writer > c.Last.Session
 	adoptsKafka := resetToKafka && raftIsLater
-	to := func(to string) string { return target.ResetCommand(connector, to) }
-	repair := "then run cdcd verify " + message.ShellWord(connector) + " --repair"
+	refuse := func(advice problem.Advice, err error) (event.State, error) {
+		return event.State{}, problem.Explain(problem.Kind{Advice: advice}.Wrap(err), connector)
+	}
 	switch {
 	case resetToKafka && !c.Transactional():
-		return event.State{}, fmt.Errorf("%w. Set exactly.once.support=required, or start over with %s, %s", ErrNoKafkaState, to("now"), repair)
+		return refuse(problem.StartOver("Set exactly.once.support=required, or"), ErrNoKafkaState)
 	case !c.Transactional():
 		return known.State, nil
 	case c.Last == nil && resetToKafka:
-		return event.State{}, fmt.Errorf("%w, and the position in raft was cleared by a reset. Start over with %s, %s", ErrStateLost, to("now"), repair)
+		return refuse(problem.StartOver(""), fmt.Errorf("%w, and the position in raft was cleared by a reset", ErrStateLost))
 	case c.Last == nil && known.Fenced && known.State.N > 0:
-		return event.State{}, fmt.Errorf("%w (raft has commit %d at %s); check bootstrap.servers. "+
+		return event.State{}, problem.Kind{Procedure: true}.Errorf("%w (raft has commit %d at %s); check bootstrap.servers. "+
 			"If it is correct, follow docs/guides/runbook.md#resume-from-raft if the data topics are intact, "+
 			"docs/guides/disasters.md#mirrored-kafka-cluster if they may lack changes, or docs/guides/disasters.md#lost-kafka-cluster if they are gone",
 			ErrStateLost, known.State.N, known.State.Position)
@@ -178,12 +179,12 @@ func Decide(connector string, c target.Claim, known Stored) (event.State, error)
 	case c.Foreign != nil && !adoptsKafka:
 		return event.State{}, c.Foreign
 	case known.Session > 0 && c.Last.Session > known.Session:
-		return event.State{}, fmt.Errorf("%w (session %d in Kafka, %d in raft). "+
-			"Stop the other deployment with this cluster.name and connector name and run %s or, if the data directory was restored instead, %s, %s",
-			ErrOtherDeployment, c.Last.Session, known.Session, to("last"), to("kafka"), repair)
+		advice := problem.Advise("Stop the other deployment with this cluster.name and connector name and run %s or, if the data directory was restored instead, %s, then run %s",
+			problem.ResetOffsets("last"), problem.ResetOffsets("kafka"), problem.Repair())
+		return refuse(advice, fmt.Errorf("%w (session %d in Kafka, %d in raft)", ErrOtherDeployment, c.Last.Session, known.Session))
 	case c.Last.State.N < known.State.N:
-		return event.State{}, fmt.Errorf("%w (commit %d at %s in Kafka, commit %d at %s in raft). Republish the lost changes with %s, %s",
-			ErrStateBehind, c.Last.State.N, c.Last.State.Position, known.State.N, known.State.Position, to("kafka"), repair)
+		return refuse(problem.Advise("Republish the lost changes with %s, then run %s", problem.ResetOffsets("kafka"), problem.Repair()),
+			fmt.Errorf("%w (commit %d at %s in Kafka, commit %d at %s in raft)", ErrStateBehind, c.Last.State.N, c.Last.State.Position, known.State.N, known.State.Position))
 	}
 	return c.Last.State, nil
 }

@@ -21,6 +21,7 @@ import (
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/mark"
 	"cdcd/internal/position/errant"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 	"cdcd/retry"
 	"cdcd/schema"
@@ -262,7 +263,7 @@ func (o *viewOpener) planTables(plan *snapshotPlan, u *viewRequest, window *snap
 		}
 		t := snapshot.Table{Table: u.from.tracker.Table(p.ID), Parts: o.cfg.Snapshot.Parts(p.ID), Rows: o.rowCounts[p.ID], Bytes: o.tableBytes[p.ID]}
 		if t.Table == nil {
-			return fmt.Errorf("snapshot table %s: %w; start over with cdcd offsets reset NAME --to now, then run cdcd verify NAME --repair", p.ID, schema.ErrUnknownTable)
+			return problem.Kind{Advice: problem.StartOver("")}.Errorf("snapshot table %s: %w", p.ID, schema.ErrUnknownTable)
 		}
 		statement := userselect.Parse(u.query(p.ID))
 		if t.Query = userselect.Complete(o.cfg, t.Table, statement.Text); statement.Ordered {

@@ -9,6 +9,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector"
 	"cdcd/internal/base/message"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 	"cdcd/retry"
 )
@@ -131,7 +132,7 @@ func (a Admin) awaitUnplaced(ctx context.Context, name string) error {
 }
 
 // errStopFirst means that a request needs a stopped connector, but the connector is running.
-var errStopFirst = errors.New("stop it first")
+var errStopFirst = problem.New("request.not-stopped", "stop it first")
 
 // awaitEnded waits until a stopped connector is unassigned and has flushed its pending records. It
 // ignores older status reports, because the connector may have started after they were sent.

@@ -16,6 +16,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector/property"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem/frozen"
 	"cdcd/internal/verify/repair"
 	"cdcd/offsets"
 	"cdcd/schema"
@@ -125,7 +126,7 @@ func (h httpAdmin) call(ctx context.Context, method, name, route string, body, r
 	case !refused, p.Code >= http.StatusInternalServerError:
 	case p.Code != http.StatusConflict:
 		return &translatedError{err, [2]error{cluster.ErrUseless, repair.ErrRejected}}
-	case strings.Contains(p.Message, offsets.ErrLevel.Error()):
+	case frozen.Recognize(p.Cause, p.Message).Code == "cluster.not-finalized":
 		return &translatedError{err, [2]error{offsets.ErrLevel, p}}
 	}
 	return err

@@ -1,8 +1,6 @@
 package daemon
 
 import (
-	"errors"
-	"fmt"
 	"maps"
 	"time"
 
@@ -10,6 +8,7 @@ import (
 
 	"cdcd/connector"
 	"cdcd/internal/archive/archiver"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 )
 
@@ -18,8 +17,8 @@ import (
 const archiverStartsFile = "archiver-starts.json"
 
 var (
-	errArchiverCrashLoop = fmt.Errorf("the process exited uncleanly %d times while this archiver was starting; check for an out-of-memory kill, then run cdcd connectors restart", maxStartAttempts)
-	errArchiverQueued    = errors.New("the process exited uncleanly while this archiver was starting, so it waits until other archivers and connectors are stable")
+	errArchiverCrashLoop = problem.Errorf("archive.crash-loop", "the process exited uncleanly %d times while this archiver was starting; check for an out-of-memory kill, then run cdcd connectors restart", maxStartAttempts)
+	errArchiverQueued    = problem.New("archive.crash-suspected", "the process exited uncleanly while this archiver was starting, so it waits until other archivers and connectors are stable")
 )
 
 // archiverGuard applies a [crashGuard] to the archivers of a node. It is not safe for concurrent use.

@@ -3,7 +3,6 @@ package daemon
 import (
 	"cmp"
 	"context"
-	"errors"
 	"strings"
 	"sync"
 	"time"
@@ -17,12 +16,13 @@ import (
 	"cdcd/internal/archive"
 	"cdcd/internal/archive/archiver"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify"
 	"cdcd/offsets"
 	"cdcd/schema"
 )
 
-var errArchiveNotShared = errors.New("the cluster has several nodes, which share neither the default archive directory nor the generated key; " +
+var errArchiveNotShared = problem.New("archive.not-shared", "the cluster has several nodes, which share neither the default archive directory nor the generated key; "+
 	"set cdcd.archive.store.url and cdcd.archive.keys")
 
 // mayArchive reports whether a connector's configuration may enable the archive. It resolves no
@@ -241,7 +241,7 @@ func archiveReport(node string, s *archiver.Status) *cluster.ArchiveReport {
 		Bytes: s.Bytes, Segments: s.Segments, LagSeconds: s.LagSeconds, Gaps: s.Gaps, Unlisted: !s.Listed, PositionLost: s.PositionLost,
 	}
 	if s.Err != nil {
-		r.Error = s.Err.Error()
+		r.Error, r.Code = s.Err.Error(), problem.Of(s.Err).Code
 	}
 	if !s.From.IsZero() {
 		r.From, r.To = s.From.String(), s.To.String()

@@ -16,6 +16,7 @@ import (
 	"cdcd/api/access"
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
+	"cdcd/internal/problem"
 )
 
 // CheckConfig loads cdcd.yaml, and returns the warnings and errors that a starting node reports about
@@ -144,7 +145,7 @@ func (c *configCheck) add(prefix string, err error) {
 		return
 	}
 	switch err = fmt.Errorf("%s%w", prefix, err); {
-	case !c.resolve && c.isCausedByReference(err.Error()):
+	case !c.resolve && c.isCausedByReference(err):
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrPermission):
 		c.warnUnavailable(err)
 	default:
@@ -156,13 +157,7 @@ func (c *configCheck) warnUnavailable(err error) {
 	c.warnings = append(c.warnings, err.Error()+"; make sure that it is available to the node")
 }
 
-var (
-	referenceSyntax = regexp.MustCompile(`\$\{[A-Za-z][\w-]*:[^}]*\}`)
-	// sinkError matches the section and the property at the start of an error.
-	sinkError = regexp.MustCompile(`^(kafka|pulsar)\.([\w.-]+)`)
-	// nameError matches the errors that no value of a reference could fix.
-	nameError = regexp.MustCompile(`unknown property|unknown option|is also set as`)
-)
+var referenceSyntax = regexp.MustCompile(`\$\{[A-Za-z][\w-]*:[^}]*\}`)
 
 func hasReference(value string) bool { return referenceSyntax.MatchString(value) }
 
@@ -185,18 +180,16 @@ var sinkDependencies = map[string][]string{
 
 // isCausedByReference reports whether an error about a Kafka or Pulsar property may only mean that
 // the parser received an unresolved reference.
-func (c *configCheck) isCausedByReference(message string) bool {
-	m := sinkError.FindStringSubmatch(message)
-	if m == nil {
-		return false
-	}
+func (c *configCheck) isCausedByReference(err error) bool {
+	k := problem.Of(err)
+	section, name, _ := strings.Cut(k.Subject, ".")
 	props := c.Kafka
-	if m[1] == pulsarType {
+	if section == pulsarType {
 		props = c.Pulsar
 	}
 	isUnresolved := func(name string) bool {
 		_, malformed := c.references().Offline().Resolve(props[name])
 		return malformed == nil && hasReference(props[name])
 	}
-	return isUnresolved(m[2]) && !nameError.MatchString(message) || slices.ContainsFunc(sinkDependencies[m[2]], isUnresolved)
+	return (isUnresolved(name) && k.Code != "config.property-name") || slices.ContainsFunc(sinkDependencies[name], isUnresolved)
 }

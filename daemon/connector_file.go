@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -9,6 +8,7 @@ import (
 
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
+	"cdcd/internal/problem"
 )
 
 // directoryScan is one read of the connectors directory. Its files are parsed, but their
@@ -77,7 +77,7 @@ func (scan directoryScan) validate(check func(configfile.Connector) error) (vali
 	for _, f := range scan.files {
 		if err := check(f); err != nil {
 			if located := f.LocateProperties(err.Error()); located != err.Error() {
-				err = errors.New(located)
+				err = problem.New(problem.Of(err).Code, located)
 			}
 			rejected = rejected.add(f, fmt.Errorf("%s: %w", f.Path, err))
 		}
@@ -99,7 +99,7 @@ func (c connectorFiles) logSkipped(log *zap.Logger, skipped []string) {
 }
 
 // errStoreUnavailable means that a connector file could not be validated.
-var errStoreUnavailable = errors.New("cannot validate the file while a secret store is unavailable")
+var errStoreUnavailable = problem.New("file.secret-unavailable", "cannot validate the file while a secret store is unavailable")
 
 // checkFile validates a connector file. After any secret store has been unavailable, it returns
 // errStoreUnavailable for all files that use secret stores, so that the caller waits only once.

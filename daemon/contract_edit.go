@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"cdcd/cluster"
@@ -10,11 +9,12 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 )
 
 // errContractEdit means that a connector file would break the consumers of a published topic.
-var errContractEdit = errors.New("incompatible change to a published topic")
+var errContractEdit = problem.New("file.contract-edit", "incompatible change to a published topic")
 
 // readPublished returns the contracts and configurations that a new configuration must match.
 func readPublished(ctx context.Context, node *cluster.Node, key property.Key, name string) (p config.Published, err error) {

@@ -3,12 +3,12 @@ package daemon
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"cdcd/connector"
+	"cdcd/internal/problem"
 )
 
 const (
@@ -30,9 +30,9 @@ const (
 )
 
 var (
-	errCrashLoop = fmt.Errorf("the process exited uncleanly %d times while this connector was starting; "+
+	errCrashLoop = problem.Errorf("node.crash-loop", "the process exited uncleanly %d times while this connector was starting; "+
 		"check the log for a fatal error and the system for an out-of-memory kill, then run cdcd connectors resume", maxStartAttempts)
-	errSuspectQueued = errors.New("waiting for another connector to catch up, because connectors start one at a time after a crash")
+	errSuspectQueued = problem.New("node.crash-suspected", "waiting for another connector to catch up, because connectors start one at a time after a crash")
 )
 
 // startNote counts the unclean process exits during a connector's startup. The count applies to

@@ -20,6 +20,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
+	"cdcd/internal/problem"
 )
 
 // Daemon is a running node: raft, connectors, HTTP.
@@ -229,7 +230,7 @@ const (
 
 // errStopTimeout means that Stop did not wait for all goroutines. That is as safe as a crash,
 // because a position is stored only after its records.
-var errStopTimeout = errors.New("the shutdown timed out; connectors will resume from their stored positions")
+var errStopTimeout = problem.New("node.stop-timeout", "the shutdown timed out; connectors will resume from their stored positions")
 
 // Stop shuts down the node. It first hands the connectors over to other nodes, because their
 // final records still advance the offsets in raft. It then stops raft, and the HTTP server

@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 	"cdcd/sink/target"
 )
@@ -23,7 +23,7 @@ const (
 )
 
 // errDestinationEdit means that a connector file would leave the published records behind.
-var errDestinationEdit = errors.New("cannot change the connector's destination")
+var errDestinationEdit = problem.New("file.destination", "cannot change the connector's destination")
 
 func (c Config) hasKafka() bool { return c.Kafka["bootstrap.servers"] != "" }
 

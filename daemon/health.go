@@ -7,6 +7,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 )
 
@@ -65,7 +66,7 @@ func (n nodeComponent) Ready() error {
 	case n.submitted:
 		return nil
 	}
-	return errors.New("the connector files are still being submitted to the cluster; wait, and check cdcd cluster status if this persists")
+	return problem.New("node.starting", "the connector files are still being submitted to the cluster; wait, and check cdcd cluster status if this persists")
 }
 
 // Status returns the node's view of the cluster.

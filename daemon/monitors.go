@@ -21,6 +21,7 @@ import (
 	"cdcd/internal/archive/archiver"
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 	"cdcd/internal/server/monitor"
 	"cdcd/offsets"
 	"cdcd/retry"
@@ -252,7 +253,7 @@ func (m *monitors) addComponents(parts map[string]api.Component) {
 		var errs []error
 		for _, p := range s.Problems {
 			if p.Blocking {
-				errs = append(errs, errors.New(p.String()))
+				errs = append(errs, problem.New(p.Code, p.String()))
 			}
 		}
 		if placed && len(errs) > 0 {

@@ -2,13 +2,14 @@ package daemon
 
 import (
 	"context"
-	"fmt"
+	"slices"
 	"time"
 
 	"cdcd/cluster"
 	"cdcd/event"
 	"cdcd/internal/health/overview"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 )
 
@@ -119,7 +120,15 @@ func (d *Daemon) listProblems() (problems []error) {
 		problems = append(problems, *err)
 	}
 	for _, f := range d.listRejectedFiles() {
-		problems = append(problems, fmt.Errorf("connector file %s was rejected: %w", f.file, f.err))
+		problems = append(problems, problem.Errorf(rejectionCode(f.err), "connector file %s was rejected: %w", f.file, f.err))
 	}
 	return problems
+}
+
+// rejectionCode ignores the codes whose remedies apply to a running connector, such as an offset reset.
+func rejectionCode(err error) problem.Code {
+	if code := problem.Of(err).Code; slices.Contains([]string{"file", "node", "cluster"}, code.Area()) {
+		return code
+	}
+	return "file.rejected"
 }

@@ -10,6 +10,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/connector/property"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 )
 
@@ -20,7 +21,7 @@ func (c Config) references() property.References {
 
 // errUnresolved means that a ${...} reference names a file or environment variable that is
 // missing on this node. Other nodes may have it.
-var errUnresolved = errors.New("a reference in the configuration cannot be resolved on this node, so the node runs no connectors; " +
+var errUnresolved = problem.New("file.invalid", "a reference in the configuration cannot be resolved on this node, so the node runs no connectors; "+
 	"provide the missing file or variable and restart the node")
 
 // checkReferences checks whether a connector refers to a file or environment variable that is

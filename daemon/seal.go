@@ -14,6 +14,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
+	"cdcd/internal/problem"
 )
 
 // secretFile is the name of the encryption key file in the data directory. A single node
@@ -51,7 +52,7 @@ func checkNoLiteralSecrets(data string, files []configfile.Connector) error {
 			continue
 		}
 		if names := property.HasLiteralSecrets(f.Config); len(names) > 0 {
-			errs = append(errs, fmt.Errorf("connector %s: %s would be stored unencrypted in the raft log; set cluster.secret to the same random string on every node, "+
+			errs = append(errs, problem.Errorf("node.secret", "connector %s: %s would be stored unencrypted in the raft log; set cluster.secret to the same random string on every node, "+
 				"or use a reference such as ${file:/path} or ${env:NAME}", f.Name, strings.Join(names, ", ")))
 		}
 	}
@@ -75,7 +76,7 @@ func loadOrCreateKey(path string) (property.Key, error) {
 	}
 	key, err := property.NewKey(property.NewSecret(strings.TrimSpace(string(text))))
 	if err != nil {
-		return key, fmt.Errorf("the key file %s is damaged; restore it from a backup: %w", path, err)
+		return key, problem.Errorf("file.key-file", "the key file %s is damaged; restore it from a backup: %w", path, err)
 	}
 	return key, nil
 }

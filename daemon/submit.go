@@ -19,6 +19,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 )
 
@@ -123,7 +124,7 @@ func (s submission) submitFiles(ctx context.Context, files []configfile.Connecto
 }
 
 // errOtherSecret means that only other nodes can decrypt a stored configuration.
-var errOtherSecret = errors.New("this node cannot decrypt the connector's stored configuration, because its cluster.secret differs from that of the other nodes; set the same one on all nodes")
+var errOtherSecret = problem.New("node.secret", "this node cannot decrypt the connector's stored configuration, because its cluster.secret differs from that of the other nodes; set the same one on all nodes")
 
 // matchesFile reports whether a stored configuration equals a file. It returns false if
 // decryption fails, which means that cluster.secret has changed.
@@ -208,7 +209,7 @@ func (s submission) submitFile(ctx context.Context, f configfile.Connector, befo
 }
 
 // errUnstorable means that a valid connector file cannot be written to the raft log.
-var errUnstorable = errors.New("cannot store the configuration")
+var errUnstorable = problem.New("file.unstorable", "cannot store the configuration")
 
 // sealFile encrypts a file's secrets, and checks the result against the limits of the raft log.
 func (s submission) sealFile(f configfile.Connector) ([]byte, error) {

@@ -9,6 +9,7 @@ import (
 
 	"cdcd/connector/configfile"
 	"cdcd/connector/property"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 )
 
@@ -64,7 +65,7 @@ func (s submission) changedProperties(config []byte, f configfile.Connector) []s
 
 // errStoredOutdated means that this node does not run a connector, because the stored configuration
 // would skip tables or publish columns against an edit that cannot be stored yet.
-var errStoredOutdated = errors.New("this node does not run the stored configuration, because the connector's file selects other tables or columns; " +
+var errStoredOutdated = problem.New("file.outdated", "this node does not run the stored configuration, because the connector's file selects other tables or columns; "+
 	"run cdcd cluster finalize, or remove the properties that need it from the file")
 
 // markOutdated adds errStoredOutdated to the reason why a file was not stored, if the file only

@@ -12,6 +12,7 @@ import (
 
 	"cdcd/cluster"
 	"cdcd/connector/configfile"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 	"cdcd/retry"
 )
@@ -23,7 +24,7 @@ import (
 // for every member.
 
 // errFilesDiffer means that a change waits for another node's connector file.
-var errFilesDiffer = errors.New("the change is not applied yet, because the nodes' connector files may differ")
+var errFilesDiffer = problem.New("file.differs", "the change is not applied yet, because the nodes' connector files may differ")
 
 // peerFileTimeout limits a request for another node's fileState.
 const peerFileTimeout = 2 * time.Second

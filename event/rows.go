@@ -1,13 +1,12 @@
 package event
 
 import (
-	"errors"
-
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
 // ErrDamaged means that an event does not contain valid rows for its table.
-var ErrDamaged = errors.New("the rows cannot be decoded")
+var ErrDamaged = problem.New("binlog.undecodable", "the rows cannot be decoded")
 
 // Op is the kind of a change, as Debezium's op field prints it.
 type Op byte

@@ -1,9 +1,9 @@
 package event
 
 import (
-	"errors"
 	"slices"
 
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
@@ -38,7 +38,7 @@ type Signals struct {
 }
 
 // ErrConditionLost means that a queued snapshot cannot resume, because raft lacks its condition.
-var ErrConditionLost = errors.New("the signal's condition was lost in a restart, because it was not stored or cluster.secret has changed; send the signal again")
+var ErrConditionLost = problem.New("signal.condition-lost", "the signal's condition was lost in a restart, because it was not stored or cluster.secret has changed; send the signal again")
 
 // Incremental is the progress of one table in an incremental snapshot. It is immutable.
 type Incremental struct {

@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"io"
 
 	"cdcd/internal/base/message"
+	"cdcd/internal/problem"
 	"cdcd/textfile"
 )
 
@@ -80,9 +80,9 @@ type reader interface {
 
 // Errors common to all store formats.
 var (
-	errPassword   = errors.New("cannot be opened: its password is wrong; check the password property for this store")
-	errNoPassword = errors.New("cannot be opened without a password; set the password property for this store")
-	errNoKey      = errors.New("has no private key; use the key store with cdcd's own certificate and key, not the trust store")
+	errPassword   = problem.New("config.keystore-password", "cannot be opened: its password is wrong; check the password property for this store")
+	errNoPassword = problem.New("config.keystore-password", "cannot be opened without a password; set the password property for this store")
+	errNoKey      = problem.New("config.keystore-key", "has no private key; use the key store with cdcd's own certificate and key, not the trust store")
 )
 
 // passwordError returns the error for a wrong or missing store password.

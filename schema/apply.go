@@ -2,12 +2,13 @@ package schema
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"strings"
 
 	"github.com/pingcap/tidb/pkg/parser/ast"
+
+	"cdcd/internal/problem"
 )
 
 // Differences from Debezium:
@@ -19,10 +20,10 @@ import (
 // ErrDDL means that a statement cannot be parsed or is unsupported. If the statement can affect
 // only the tables that it names, [Tracker.Follow] marks their definitions as unknown instead of
 // returning this error.
-var ErrDDL = errors.New("unsupported or invalid DDL statement")
+var ErrDDL = problem.New("table.definition", "unsupported or invalid DDL statement")
 
 // ErrRows means that a statement changed rows but the binlog has no row events for it.
-var ErrRows = errors.New("rows were changed by a statement that was logged in statement format; set binlog_format=ROW")
+var ErrRows = problem.New("binlog.statement-format", "rows were changed by a statement that was logged in statement format; set binlog_format=ROW")
 
 // Apply applies one statement to the tracked table definitions and returns its effect on each
 // table, in order. A statement that changes no table returns no Change. An unsupported

@@ -6,14 +6,16 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"cdcd/internal/problem"
 )
 
 // ErrUnknownTable means that the binlog has rows of a table whose definition is unknown.
-var ErrUnknownTable = errors.New("the table definition is unknown")
+var ErrUnknownTable = problem.New("table.definition", "the table definition is unknown")
 
 // ErrMismatch means that the rows do not match the tracked definition because DDL was missed,
 // for example with sql_log_bin=0 or a replication filter.
-var ErrMismatch = errors.New("the rows do not match the table's definition")
+var ErrMismatch = problem.New("table.definition", "the rows do not match the table's definition")
 
 // Resolve returns the table definition for the row events that follow the TABLE_MAP event m. It
 // checks the definition against everything that m provides: the column count, types, sizes,

@@ -1,10 +1,11 @@
 package schema
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
+
+	"cdcd/internal/problem"
 )
 
 // Give registers tb as a replacement for a table's tracked definition. The replacement happens
@@ -66,7 +67,7 @@ func Given(tb *Table, group string, v Version) *Table {
 }
 
 // ErrDefinition means that a statement is not a valid definition of the table.
-var ErrDefinition = errors.New("invalid definition of table")
+var ErrDefinition = problem.New("request.invalid-definition", "invalid definition of table")
 
 // Define returns the table that a CREATE TABLE statement would create if the table did not
 // exist. It does not modify the Tracker.

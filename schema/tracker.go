@@ -10,6 +10,8 @@ import (
 
 	"github.com/pingcap/tidb/pkg/parser"
 	_ "github.com/pingcap/tidb/pkg/parser/test_driver" // provides the parser's types for literal values
+
+	"cdcd/internal/problem"
 )
 
 // Flavor is the kind of server that the DDL comes from.
@@ -187,7 +189,7 @@ func (t *Tracker) Restore(history []*Table, v Version) error {
 		switch {
 		case tb.Version > v:
 		case tb.Pruned > v:
-			return fmt.Errorf("version %d of the schema history was pruned, and the oldest complete one is %d; reset the offsets to \"kafka\" or \"now\", and start the connector", v, tb.Pruned)
+			return problem.Errorf("history.pruned", "version %d of the schema history was pruned, and the oldest complete one is %d; reset the offsets to \"kafka\" or \"now\", and start the connector", v, tb.Pruned)
 		case tb.From != "":
 			supplied = append(supplied, tb)
 		case old == nil || old.Version <= tb.Version:

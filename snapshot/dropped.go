@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 )
 
 // Record describes a record that an output receives.
@@ -231,7 +232,7 @@ func (h ChangeFilter) RestFor(ctx context.Context, session func(context.Context)
 		c := classifier{Output: o, rows: rows, keys: keys, marker: event.IncrementalRead}
 		missed, err := c.droppedInserts(rows.Reader.(*changeReader).remaining)
 		if err != nil {
-			return nil, fmt.Errorf("table %s: %w", r.Table.ID, err)
+			return nil, problem.Locatef("table %s: %w", r.Table.ID, err)
 		}
 		if len(missed) > 0 {
 			out = append(out, c.newSnapshotRows(missed))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-mysql-org/go-mysql/mysql"
 
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
@@ -36,13 +37,18 @@ func (e *DefinitionError) Error() string {
 	return "the table's definition differs from the connector's: " + e.Difference
 }
 
+// Problem implements [problem.Typed].
+func (*DefinitionError) Problem() problem.Kind {
+	return problem.Kind{Code: "snapshot.definition", Retry: problem.Always, Class: problem.Snapshot}
+}
+
 // Is reports whether target is [ErrChanged].
 func (e *DefinitionError) Is(target error) bool { return target == ErrChanged }
 
 // Unexplained returns the error to report if the connector has since caught up without reading DDL
 // for the table. It is not an [ErrChanged], because a retry cannot help.
 func (e *DefinitionError) Unexplained() error {
-	return errors.New(e.Error() + "; the binlog has no DDL that explains this, so check for DDL with sql_log_bin=0")
+	return problem.New(e.Problem().Code, e.Error()+"; the binlog has no DDL that explains this, so check for DDL with sql_log_bin=0")
 }
 
 // CompareDefinition returns a [DefinitionError] unless the server's definition reads as the connector's.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 )
 
 // ChangeFilter filters one binlog transaction for one table. It removes the changes that are
@@ -115,7 +116,7 @@ func (s *rowFilter) addKeys(c rowChange) error {
 		}
 		key, err := s.keys.keyOf(row)
 		if err != nil {
-			return fmt.Errorf("table %s: %w", s.rows.Table.ID, err)
+			return problem.Locatef("table %s: %w", s.rows.Table.ID, err)
 		}
 		s.rowKeys = append(s.rowKeys, key)
 	}

@@ -3,7 +3,6 @@ package snapshot
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -12,15 +11,16 @@ import (
 	"cdcd/event"
 	"cdcd/internal/base/largebuf"
 	"cdcd/internal/base/throttle"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
 // These errors mean that a table cannot be snapshotted incrementally.
 var (
 	// ErrNoKey means that the table has no key that can order its rows.
-	ErrNoKey = errors.New("the table has no key by which its rows can be read in order")
+	ErrNoKey = problem.New("snapshot.table-failed", "the table has no key by which its rows can be read in order")
 	// ErrSurrogate means that the surrogate key column is unusable.
-	ErrSurrogate = errors.New("rows cannot be read in the order of the surrogate key")
+	ErrSurrogate = problem.New("snapshot.table-failed", "rows cannot be read in the order of the surrogate key")
 )
 
 // ChunkReader reads a table chunk by chunk for an incremental snapshot. It is immutable, and
@@ -204,7 +204,7 @@ func (i *ChunkReader) addWhere(query string, after, to Key) string {
 func (c *Chunk) addRow(packet []byte, values []event.Value, spare *[]byte) error {
 	i := c.increment
 	if err := i.decoder.decodeRow(packet, spare, values); err != nil {
-		return fmt.Errorf("table %s: %w", i.table.ID, err)
+		return problem.Locatef("table %s: %w", i.table.ID, err)
 	}
 	var err error
 	if c.last, err = i.order.keyOf(values); err != nil {

@@ -10,10 +10,14 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/go-mysql-org/go-mysql/mysql"
+
 	"cdcd/event"
 	"cdcd/internal/base/largebuf"
+	"cdcd/internal/base/mysqlpacket"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/base/throttle"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
@@ -21,10 +25,12 @@ import (
 var (
 	// ErrChanged means that a table was altered, dropped or truncated after the snapshot's
 	// transaction started.
-	ErrChanged = errors.New("a table was altered, dropped or truncated during the snapshot")
+	ErrChanged = problem.Kind{Code: "snapshot.restarted", Retry: problem.Always, Class: problem.Snapshot}.
+			New("a table was altered, dropped or truncated during the snapshot")
 	// ErrOld means that the snapshot's transaction has been open for longer than
 	// [Config.Renew].
-	ErrOld = errors.New("the snapshot's consistent view reached its maximum age")
+	ErrOld = problem.Kind{Code: "snapshot.restarted", Retry: problem.Always, Class: problem.Snapshot}.
+		New("the snapshot's consistent view reached its maximum age")
 )
 
 // SelectError means that a table's snapshot select override ([Table.Query]) failed. Its message
@@ -32,6 +38,20 @@ var (
 type SelectError struct{ Err error }
 
 func (*SelectError) Error() string { return "the user-defined SELECT statement failed" }
+
+// Problem implements [problem.Typed].
+func (e *SelectError) Problem() problem.Kind {
+	k := problem.Kind{Code: "snapshot.select"}
+	my, isRejected := errors.AsType[*mysql.MyError](e.Err)
+	if !isRejected || mysqlpacket.IsTransient(my) || my.Code == mysql.ER_TABLE_DEF_CHANGED {
+		return k
+	}
+	k.Retry = problem.Never // a missing table or column is the statement's fault, and not a concurrent change
+	if library := problem.OfLibrary(my); library.Retry == problem.WithNewSession {
+		k.Retry, k.Class = library.Retry, library.Class
+	}
+	return k
+}
 
 // Unwrap returns the underlying query error.
 func (e *SelectError) Unwrap() error { return e.Err }

@@ -3,12 +3,12 @@ package snapshot
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 )
 
 // ErrTooManyRows means that the rows of a [KeySet] exceed the caller's limits.
@@ -36,7 +36,7 @@ func (i *ChunkReader) ReadKeyed(ctx context.Context, s Session, maxRows, maxByte
 			return ErrTooManyRows
 		}
 		if err := i.decoder.decodeRowAs(packet, &spare, values, true); err != nil {
-			return fmt.Errorf("table %s: %w", i.table.ID, err)
+			return problem.Locatef("table %s: %w", i.table.ID, err)
 		}
 		if n := i.keys.Index(values); n >= 0 {
 			k.packets[n] = appendPacket(k.packets[n], packet)

@@ -2,12 +2,12 @@ package snapshot
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
@@ -157,7 +157,7 @@ func (t *table) compileDecoder(cfg *Config) (err error) {
 		exact = withFloats(definition, exact)
 	}
 	if t.decoder, err = newDecoder(definition, exact); err != nil {
-		return fmt.Errorf("table %s: %w", definition.ID, err)
+		return problem.Locatef("table %s: %w", definition.ID, err)
 	}
 	t.decoder = t.decoder.forFlavor(cfg.Position.Flavor).forOutputs(definition, t.Outputs)
 	t.documents = t.decoder.documentColumns()

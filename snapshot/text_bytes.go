@@ -6,12 +6,13 @@ import (
 	"errors"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
 var (
 	errUUID     = errors.New("invalid UUID")
-	errDocument = errors.New("the server returned an empty JSON document, which happens if the document exceeds max_allowed_packet; raise that server variable")
+	errDocument = problem.New("snapshot.truncated", "the server returned an empty JSON document, which happens if the document exceeds max_allowed_packet; raise that server variable")
 )
 
 // compileBytes chooses the decoder for string, binary, JSON and spatial columns. They need

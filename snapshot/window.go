@@ -8,13 +8,15 @@ import (
 	"strings"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
 // ErrWindow means that rows changed while a snapshot read was starting or running, and cdcd
 // cannot determine whether the read saw those changes. A retry in a new transaction may
 // succeed.
-var ErrWindow = errors.New("cannot determine which concurrent changes the snapshot contains")
+var ErrWindow = problem.Kind{Code: "snapshot.restarted", Retry: problem.Always, Class: problem.Snapshot}.
+	New("cannot determine which concurrent changes the snapshot contains")
 
 // Window collects from the binlog the keys of the rows that changed while a consistent-snapshot
 // transaction was starting. The snapshot may or may not see those changes, so it skips the
@@ -140,7 +142,7 @@ func (w *Window) addKeys(t *ChangedKeys, r *event.Rows, o Output) error {
 		case r.Partial, errors.Is(err, errEncode):
 			t.markKeysUnknown()
 		default:
-			return fmt.Errorf("table %s: %w", r.Table.ID, err)
+			return problem.Locatef("table %s: %w", r.Table.ID, err)
 		}
 	}
 	return nil

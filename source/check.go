@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 )
 
 // Check returns an error that lists every problem that prevents cfg from working with the
@@ -14,7 +15,7 @@ func Check(info ServerInfo, cfg Config) error {
 	var errs []error
 	for _, f := range Findings(info, cfg) {
 		if f.Fatal {
-			errs = append(errs, errors.New(f.String()))
+			errs = append(errs, problem.New(f.Code, f.String()))
 		}
 	}
 	return errors.Join(errs...)
@@ -53,8 +54,8 @@ type checker struct {
 	cfg   Config
 }
 
-func (c *checker) fatal(fix, format string, args ...any) {
-	c.found = append(c.found, event.Finding{Fatal: true, Text: fmt.Sprintf(format, args...), Fix: fix})
+func (c *checker) fatal(code problem.Code, fix, format string, args ...any) {
+	c.found = append(c.found, event.Finding{Fatal: true, Text: fmt.Sprintf(format, args...), Fix: fix, Code: code})
 }
 
 func (c *checker) warn(fix, format string, args ...any) {
@@ -68,16 +69,16 @@ func (c *checker) checkIdentity() {
 			event.MySQL:   "io.debezium.connector.mysql.MySqlConnector",
 			event.MariaDB: "io.debezium.connector.mariadb.MariaDbConnector",
 		}[i.Flavor]
-		c.fatal("connector.class="+class, "the server is %s %s, but connector.class is for %s", i.Flavor, i.Version, c.cfg.Flavor)
+		c.fatal("server.settings", "connector.class="+class, "the server is %s %s, but connector.class is for %s", i.Flavor, i.Version, c.cfg.Flavor)
 	}
 	if oldest := (map[event.Flavor]Release{event.MySQL: {5, 6, 0}, event.MariaDB: {10, 5, 0}})[i.Flavor]; i.Release != (Release{}) && !i.Release.AtLeast(oldest.Major, oldest.Minor, 0) {
 		c.warn("", "%s %s is older than %d.%d, the oldest version that cdcd is tested with", i.Flavor, i.Version, oldest.Major, oldest.Minor)
 	}
 	if i.ReplicaID == 0 {
-		c.fatal(i.Host().Set("server_id", "1"), "the server has no server_id, which is required to stream the binlog")
+		c.fatal("server.settings", i.Host().Set("server_id", "1"), "the server has no server_id, which is required to stream the binlog")
 	}
 	if i.ReplicaID == c.cfg.ServerID {
-		c.fatal(c.serverIDFix(), "database.server.id %d is the server's own id: choose another", i.ReplicaID)
+		c.fatal("server.settings", c.serverIDFix(), "database.server.id %d is the server's own id: choose another", i.ReplicaID)
 	}
 	for _, r := range i.Replicas {
 		if r.ID == c.cfg.ServerID {
@@ -94,21 +95,21 @@ func (c *checker) serverIDFix() string {
 func (c *checker) checkBinlog() {
 	i := c.info
 	if !i.LogBin {
-		c.fatal(i.Host().EnableBinlog(i.BinlogFormat), "the binlog is off")
+		c.fatal("server.settings", i.Host().EnableBinlog(i.BinlogFormat), "the binlog is off")
 		return
 	}
 	if i.BinlogEngine != "" {
-		c.fatal("remove binlog_storage_engine from the server's option file and restart the server, which starts a new binlog",
+		c.fatal("server.binlog-files", "remove binlog_storage_engine from the server's option file and restart the server, which starts a new binlog",
 			"the binlog is stored in %s, but cdcd requires binlog files with names and offsets", i.BinlogEngine)
 	}
 	if i.BinlogFormat != "ROW" {
-		c.fatal(i.Host().Set("binlog_format", "'ROW'"), "binlog_format is %s, but ROW is required (open sessions keep the old value after a change)", i.BinlogFormat)
+		c.fatal("server.settings", i.Host().Set("binlog_format", "'ROW'"), "binlog_format is %s, but ROW is required (open sessions keep the old value after a change)", i.BinlogFormat)
 	}
 }
 
 func (c *checker) checkGrants() {
 	need := func(privilege, purpose string) {
-		c.fatal(fmt.Sprintf("GRANT %s ON *.* TO %s;", privilege, c.info.Account), "%s lacks %s, which is required to %s", c.info.Account, privilege, purpose)
+		c.fatal("server.privileges", fmt.Sprintf("GRANT %s ON *.* TO %s;", privilege, c.info.Account), "%s lacks %s, which is required to %s", c.info.Account, privilege, purpose)
 	}
 	g := c.info.Grants
 	if !g.Has(replicationSlave) {
@@ -118,7 +119,7 @@ func (c *checker) checkGrants() {
 		need(replicationClient, "query the current binlog position")
 	}
 	if !g.HasSomewhere(PrivilegeSelect) {
-		c.fatal(c.info.Host().GrantEachDatabase(c.info.Account), "%s lacks %s, which is required to %s", c.info.Account, PrivilegeSelect, "read table definitions")
+		c.fatal("server.privileges", c.info.Host().GrantEachDatabase(c.info.Account), "%s lacks %s, which is required to %s", c.info.Account, PrivilegeSelect, "read table definitions")
 	}
 }
 

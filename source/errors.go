@@ -10,28 +10,36 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 
 	"cdcd/internal/base/mysqlpacket"
+	"cdcd/internal/problem"
 )
 
 // errNoRSAKey reports that the server has no secure way to receive the password of a
 // sha256_password or caching_sha2_password account.
-var errNoRSAKey = errors.New("the server has neither TLS nor an RSA key, but the account's authentication plugin requires one; enable TLS on the server, or switch the account to mysql_native_password")
+var errNoRSAKey = problem.New("source.no-rsa-key", "the server has neither TLS nor an RSA key, but the account's authentication plugin requires one; enable TLS on the server, or switch the account to mysql_native_password")
 
-// Errors returned by [Dial].
+// Errors returned by [Dial]. A refused login is retried, because a password or certificate may soon be
+// rotated, or the account unlocked.
 var (
 	// ErrAccess reports that the server rejected the login, or that no IAM token is available.
-	ErrAccess = errors.New("login refused")
+	ErrAccess = problem.Kind{Code: "source.login", Retry: problem.Always, Class: problem.Login}.
+			New("login refused")
 	// ErrTLS reports that the TLS settings of the server and the connector are incompatible.
-	ErrTLS = errors.New("no TLS connection")
+	ErrTLS = problem.Kind{Code: "source.tls", Retry: problem.Always, Class: problem.Login}.
+		New("no TLS connection")
 	// ErrInClear reports that logging in would expose the password on the network.
-	ErrInClear = errors.New("the login would expose the password on the network; " +
-		"set database.ssl.mode to required (MariaDB: trust) or a stricter mode, or set driver.allowPublicKeyRetrieval=true on a trusted network")
+	ErrInClear = problem.Kind{Code: "source.cleartext", Retry: problem.Never, Link: problem.BinlogLink}.
+			New("the login would expose the password on the network; " +
+			"set database.ssl.mode to required (MariaDB: trust) or a stricter mode, or set driver.allowPublicKeyRetrieval=true on a trusted network")
 
 	// ErrRefused reports that the server rejected the connection for a reason other than
 	// authentication or TLS.
-	ErrRefused = errors.New("the server rejected the connection")
+	ErrRefused = problem.Kind{Code: "source.refused", Retry: problem.Always, Class: problem.Login}.
+			New("the server rejected the connection")
 	// ErrTimeout reports that the login took longer than connect.timeout.ms.
-	ErrTimeout  = errors.New("timed out waiting for the server")
-	errNotMySQL = errors.New("cannot parse the server's response; check that database.port is the port of MySQL or MariaDB")
+	ErrTimeout = problem.Kind{Code: "source.connection-lost", Retry: problem.Always, Class: problem.Source}.
+			New("timed out waiting for the server")
+	errNotMySQL = problem.Kind{Code: "source.protocol", Retry: problem.AfterFirstStart, Class: problem.Source}.
+			New("cannot parse the server's response; check that database.port is the port of MySQL or MariaDB")
 )
 
 // Server error codes of a failed connection that go-mysql does not define.
@@ -98,9 +106,7 @@ func IsTransient(err error) bool {
 func IsOtherProtocol(err error) bool { return errors.Is(err, errNotMySQL) }
 
 // IsNoSuchTable reports whether err means that a table or its database does not exist.
-func IsNoSuchTable(err error) bool {
-	return HasCode(err, mysql.ER_NO_SUCH_TABLE, mysql.ER_BAD_DB_ERROR)
-}
+func IsNoSuchTable(err error) bool { return mysqlpacket.IsNoSuchTable(err) }
 
 // IsServerError reports whether the server returned err, as opposed to a failed connection.
 func IsServerError(err error) bool {

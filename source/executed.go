@@ -10,29 +10,37 @@ import (
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/position"
+	"cdcd/internal/problem"
 )
 
 var (
 	// ErrReset reports that the server no longer has transactions that the connector has read
 	// from it.
-	ErrReset = errors.New("the server does not have transactions that were already read: its binlog was reset or restored; " +
-		"if only a replica was restored, resume once it catches up, otherwise run cdcd offsets reset NAME --to now, then cdcd verify NAME --repair")
+	ErrReset = problem.Kind{
+		Code: "position.restored",
+		Link: problem.BinlogLink, Loss: problem.Reset, OtherServer: true,
+		Advice: problem.Advise("if only a replica was restored, resume once it catches up, otherwise run %s, then %s", problem.ResetOffsets("now"), problem.Repair()),
+	}.
+		New("the server does not have transactions that were already read: its binlog was reset or restored")
 
 	// ErrGaleraNode reports that a Galera node cannot continue from a position, because the nodes
 	// assign GTIDs independently. A retry may reach the position's node.
-	ErrGaleraNode = errors.New("the position is from another Galera node, or this node's binlog was replaced. " +
-		"Connect to the previous node, or start over with cdcd offsets reset NAME --to now, then run cdcd verify NAME --repair")
+	ErrGaleraNode = problem.Kind{Code: "source.galera-node", Retry: problem.Always, Class: problem.Source, Advice: problem.StartOver("Connect to the previous node, or")}.
+			New("the position is from another Galera node, or this node's binlog was replaced")
 
 	// ErrLagging reports that, after a failover, the new server has not reached the stored
 	// position.
-	ErrLagging = errors.New("this server has not yet applied transactions that were read from the previous server")
+	ErrLagging = problem.Kind{Code: "source.lagging", Retry: problem.Always, Class: problem.Source, OtherServer: true}.
+			New("this server has not yet applied transactions that were read from the previous server")
 
 	// errCommitting reports that MySQL has sent transactions that are not in gtid_executed yet.
-	errCommitting = errors.New("the server has logged transactions that it has not committed yet; check its semisynchronous replicas")
+	errCommitting = problem.Kind{Code: "source.uncommitted", Retry: problem.Always, Class: problem.Source}.
+			New("the server has logged transactions that it has not committed yet; check its semisynchronous replicas")
 
 	// errReloading reports that a replica appears to be in the middle of a restore from a dump:
 	// its binlog was reset, but gtid_purged is not set yet.
-	errReloading = errors.New("the replica's binlog was reset and it has no GTIDs yet; waiting for a restore from a dump to set gtid_purged")
+	errReloading = problem.Kind{Code: "source.reloading", Retry: problem.Always, Class: problem.Source}.
+			New("the replica's binlog was reset and it has no GTIDs yet; waiting for a restore from a dump to set gtid_purged")
 )
 
 // CheckExecuted verifies that the server has executed all GTIDs of pos. Comparing binlog file

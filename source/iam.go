@@ -7,6 +7,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/mysql"
 
 	"cdcd/internal/base/redact"
+	"cdcd/internal/problem"
 )
 
 // TokenFunc returns a function that signs a new IAM token for c.Host on each call. It returns nil
@@ -18,7 +19,7 @@ func (c Config) TokenFunc() func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) {
 		token, err := c.IAM.SignToken(ctx, c.Host, c.Port, c.User)
 		if err != nil {
-			return "", fmt.Errorf("cannot create an IAM token: %w", err)
+			return "", problem.Errorf("source.iam", "cannot create an IAM token: %w", err)
 		}
 		return token, nil
 	}
@@ -46,7 +47,7 @@ func (c Config) withToken(ctx context.Context) (Config, error) {
 func (c Config) explainLoginError(err error) error {
 	switch {
 	case c.IAM != nil && HasCode(err, mysql.ER_ACCESS_DENIED_ERROR):
-		return fmt.Errorf("%w: the server rejected the IAM token; "+
+		return problem.Errorf("source.iam", "%w: the server rejected the IAM token; "+
 			"check the account's AWSAuthenticationPlugin, the policy's rds-db:connect, the RDS endpoint, the region and the clock: %w", ErrAccess, rootCause(err))
 	case c.IAM != nil && offersNoTLS(err):
 		return fmt.Errorf("%w: the server does not offer TLS, which IAM authentication requires", ErrTLS)

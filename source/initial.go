@@ -7,10 +7,13 @@ import (
 	"strings"
 
 	"github.com/go-mysql-org/go-mysql/mysql"
+
+	"cdcd/internal/problem"
 )
 
 // ErrInitial reports that the server rejected one of database.initial.statements.
-var ErrInitial = errors.New("database.initial.statements: the server rejected a statement")
+var ErrInitial = problem.Kind{Code: "source.statement", Retry: problem.AfterFirstStart, Class: problem.Source}.
+	New("database.initial.statements: the server rejected a statement")
 
 // runInitialStatements runs database.initial.statements. An error identifies the statement by
 // number, because its text and the server's message may contain sensitive values.

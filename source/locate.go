@@ -11,10 +11,12 @@ import (
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/position"
+	"cdcd/internal/problem"
 )
 
 // ErrNoPlace reports that the server cannot stream from the requested position.
-var ErrNoPlace = errors.New("cannot read the binlog from this position")
+var ErrNoPlace = problem.Kind{Code: "request.invalid-position", Generic: true, Link: problem.BinlogLink}.
+	New("cannot read the binlog from this position")
 
 // Locate parses an operator-supplied position, a GTID set or file:offset, and verifies that the
 // server can stream from it. It does not check the table definitions at that position.

@@ -18,6 +18,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/internal/base/dial"
 	"cdcd/internal/base/mysqlpacket"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
@@ -79,7 +80,7 @@ func connect(ctx context.Context, cfg Config, multiStatements bool) (*Server, er
 		if e, ok := errors.AsType[*mysql.MyError](err); ok {
 			e.Message = strings.ReplaceAll(e.Message, "'"+cfg.User+"'", "'"+user+"'")
 		}
-		return nil, fmt.Errorf("connect to %s as %s: %w", cfg.Address(), user, cfg.explainLoginError(err))
+		return nil, problem.Kind{Code: "source.unreachable", Generic: true, Locates: true}.Errorf("connect to %s as %s: %w", cfg.Address(), user, cfg.explainLoginError(err))
 	}
 	if err := s.initSession(ctx, cfg); err != nil {
 		return nil, errors.Join(err, s.Close())

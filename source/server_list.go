@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"cdcd/internal/problem"
 )
 
 // Endpoint is the address of a server.
@@ -42,11 +44,12 @@ func (c Config) Choose(ctx context.Context, serverID string) (Config, error) {
 	first := Endpoint{c.Host, c.Port}
 	others := slices.DeleteFunc(slices.Clone(c.List.Endpoints), func(e Endpoint) bool { return e == first })
 	var reachable []Endpoint
+	var errs []error
 	failed := errors.New("no server of the list is reachable")
 	for _, e := range append([]Endpoint{first}, others...) {
 		switch id, err := queryServerID(ctx, c.At(e), c.List.Timeout); {
 		case err != nil:
-			failed = fmt.Errorf("%w; %w", failed, err)
+			failed, errs = fmt.Errorf("%w; %w", failed, err), append(errs, err)
 		case serverID == "" || id == serverID:
 			return c.At(e), nil
 		default:
@@ -54,7 +57,7 @@ func (c Config) Choose(ctx context.Context, serverID string) (Config, error) {
 		}
 	}
 	if len(reachable) == 0 {
-		return c, failed
+		return c, problem.Among(failed, errs)
 	}
 	return c.At(reachable[0]), nil
 }

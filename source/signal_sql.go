@@ -2,14 +2,15 @@ package source
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
+
+	"cdcd/internal/problem"
 )
 
 // ErrSlowFilter means that a query with a signal's SQL returned no row in time.
-var ErrSlowFilter = errors.New("the signal's filter returned no row within database.query.timeout.ms; " +
+var ErrSlowFilter = problem.New("signal.slow-filter", "the signal's filter returned no row within database.query.timeout.ms; "+
 	"check whether it waits for a lock or needs an index, or raise the timeout")
 
 // SetSignalSQL sets whether the next statements contain SQL from a signal. If so, [Server.Close]

@@ -3,7 +3,6 @@ package source
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"strconv"
 
@@ -11,6 +10,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/base/mysqlpacket"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/snapshot"
 )
@@ -61,7 +61,7 @@ func CheckNonePrepared(ctx context.Context, srv *Server) error {
 
 // ErrNoView means that an attempt to start a consistent snapshot transaction at a known binlog
 // position has failed. It applies only to the method that was tried.
-var ErrNoView = errors.New("no consistent view can be opened")
+var ErrNoView = problem.New("snapshot.no-view", "no consistent view can be opened")
 
 // SnapshotPosition returns the binlog position of the current transaction's read view.
 func (s *Server) SnapshotPosition(ctx context.Context) (event.Position, error) {

@@ -12,10 +12,11 @@ import (
 
 	"cdcd/internal/base/largebuf"
 	"cdcd/internal/base/mysqlpacket"
+	"cdcd/internal/problem"
 )
 
 // errBadResult reports that the response to a SELECT is not a valid result set.
-var errBadResult = errors.New("the server returned a malformed result set")
+var errBadResult = problem.New("source.protocol", "the server returned a malformed result set")
 
 // Stream runs one SELECT and calls f with each raw text-protocol row: length-encoded strings,
 // with 0xFB for NULL. The bytes are valid until f returns. If f fails or ctx is done, the
@@ -111,7 +112,7 @@ func (s *Server) streamResults(ctx context.Context, statements string, row func(
 }
 
 // ErrTruncated reports that the server truncated or omitted a value.
-var ErrTruncated = errors.New("the server truncated a value; raise this server variable")
+var ErrTruncated = problem.New("snapshot.truncated", "the server truncated a value; raise this server variable")
 
 // truncationWarnings maps the code of each truncation warning to the variable that sets the
 // limit.

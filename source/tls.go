@@ -10,6 +10,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/base/redact"
+	"cdcd/internal/problem"
 	"cdcd/keystore"
 )
 
@@ -147,7 +148,7 @@ func isTLSError(err error) bool {
 }
 
 // errNoHello reports that the server closed the connection after the TLS ClientHello.
-var errNoHello = errors.New("the server closed the connection during the TLS handshake")
+var errNoHello = problem.New("source.tls", "the server closed the connection during the TLS handshake")
 
 // tlsMismatchHint is the suggested fix if client and server share no TLS version or cipher.
 const tlsMismatchHint = "cdcd requires TLS 1.2 or later: upgrade the server, or disable TLS with database.ssl.mode=disabled (MariaDB: disable)"

@@ -9,6 +9,7 @@ import (
 	"cdcd/api/access"
 	"cdcd/connector"
 	"cdcd/connector/incremental"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 )
 
@@ -16,13 +17,15 @@ import (
 type Problem struct { //nolint:errname // named as an HTTP response, not as an error
 	Code    int    `json:"error_code"`
 	Message string `json:"message"`
+	// Cause is cdcd's addition. Unlike the message, its code does not change between releases.
+	Cause problem.Report `json:"cause,omitzero"`
 }
 
 // Error returns the message.
 func (p *Problem) Error() string { return p.Message }
 
 func newProblem(code int, format string, args ...any) *Problem {
-	return &Problem{code, fmt.Sprintf(format, args...)}
+	return &Problem{Code: code, Message: fmt.Sprintf(format, args...)}
 }
 
 func badRequest(format string, args ...any) *Problem {
@@ -41,7 +44,8 @@ func Answer(w http.ResponseWriter, code int, body any) {
 func Refuse(w http.ResponseWriter, err error) {
 	p, ok := errors.AsType[*Problem](err)
 	if !ok {
-		p = &Problem{statusCode(err), err.Error()}
+		k := problem.ReportOf(err)
+		p = &Problem{statusCode(err), problem.Explain(err, problem.Placeholder).Error(), problem.Report{Code: k.Code, Subject: k.Subject}}
 	}
 	Answer(w, p.Code, p)
 }

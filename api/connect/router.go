@@ -48,7 +48,7 @@ func (t *Router) Paths() map[string][]string {
 func (t *Router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	path, err := splitPath(r.URL)
 	if err != nil {
-		Refuse(w, &Problem{http.StatusBadRequest, err.Error()})
+		Refuse(w, &Problem{Code: http.StatusBadRequest, Message: err.Error()})
 		return
 	}
 	found := t.find(path)

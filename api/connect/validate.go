@@ -38,7 +38,7 @@ func (c rest) requireValid(ctx context.Context, name string, p properties) error
 	for _, f := range errs {
 		lines = append(lines, f.text)
 	}
-	return &Problem{http.StatusBadRequest, strings.Join(lines, "\n")}
+	return &Problem{Code: http.StatusBadRequest, Message: strings.Join(lines, "\n")}
 }
 
 // checkClass verifies that connector.class is supported. Its error lists only property names,

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -14,6 +15,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
+	"cdcd/internal/problem"
 )
 
 func main() {
@@ -63,14 +65,23 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err erro
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	err = root.ExecuteContext(ctx)
+	cmd, err := root.ExecuteContextC(ctx)
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		err = nil // interrupted by a signal
 	}
 	if errors.Is(err, cluster.ErrOutcomeUnknown) && errors.Is(err, syscall.ECONNREFUSED) {
 		return fmt.Errorf("%w; if the node is stopped, start it with cdcd run", err)
 	}
-	return err
+	return problem.Explain(err, findConnectorArg(cmd))
+}
+
+// findConnectorArg returns the connector that a command line names, or a placeholder.
+func findConnectorArg(cmd *cobra.Command) string {
+	usage := strings.Fields(cmd.Use)
+	if len(usage) > 1 && strings.Trim(usage[1], "[]") == "CONNECTOR" && cmd.Flags().NArg() > 0 {
+		return cmd.Flags().Arg(0)
+	}
+	return problem.Placeholder
 }
 
 func rootCommand() *cobra.Command {

@@ -13,6 +13,7 @@ import (
 	"cdcd/api/connect"
 	"cdcd/internal/mark"
 	"cdcd/internal/mark/note"
+	"cdcd/internal/problem/frozen"
 	"cdcd/internal/test/env/wait"
 	"cdcd/offsets"
 	"cdcd/schema"
@@ -48,7 +49,7 @@ func TestMarks_TenThousandWhilePaused(t *testing.T) {
 		add(fmt.Sprint("t", i), "", mark.Values, "")
 	}
 	const odd = "a.b,<i>\n"
-	add(odd, "", mark.Removed, mark.Keyless)
+	add(odd, "", mark.Removed, frozen.Keyless)
 	add(odd, "v1", mark.Removed, "")
 	store := d.Node().Store("shop", 0)
 	if err := errors.Join(d.Node().Apply(t.Context(), offsets.SetTarget{Connector: "shop", Target: offsets.Paused}), store.UpdateMarks(t.Context(), u)); err != nil {
@@ -104,7 +105,7 @@ func TestMarks_UnverifiedIsNoMark(t *testing.T) {
 		return mark.Mark{Key: mark.Key{Output: mark.Output{Table: schema.ID{Database: "db", Name: table}}, Reason: reason}, Cause: "DDL on " + table, Unverifiable: unverifiable}
 	}
 	store, node := d.Node().Store("shop", 0), nodeClient{url: "http://" + d.Addr(), client: http.DefaultClient}
-	u := mark.Update{Put: []mark.Mark{newMark("t", mark.Unverified, ""), newMark("keyless", mark.Unverified, mark.Keyless)}}
+	u := mark.Update{Put: []mark.Mark{newMark("t", mark.Unverified, ""), newMark("keyless", mark.Unverified, frozen.Keyless)}}
 	if err := errors.Join(d.Node().Apply(t.Context(), offsets.SetTarget{Connector: "shop", Target: offsets.Paused}), store.UpdateMarks(t.Context(), u)); err != nil {
 		t.Fatal(err)
 	}

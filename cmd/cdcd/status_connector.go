@@ -13,6 +13,7 @@ import (
 	"cdcd/internal/base/message"
 	"cdcd/internal/health/runbook"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 )
 
 // keepConnector removes all other connectors from the status. The node's own problems remain.
@@ -23,6 +24,7 @@ func (s nodeStatus) keepConnector(name string) {
 	}
 	maps.DeleteFunc(s.Cluster.Connectors, func(other string, _ cluster.ConnectorView) bool { return other != name })
 	maps.DeleteFunc(s.Parts, func(part string, _ json.RawMessage) bool { return isOther(part) })
+	maps.DeleteFunc(s.Causes, func(part string, _ problem.Report) bool { return isOther(part) })
 	maps.DeleteFunc(s.Reasons, func(part, _ string) bool { return isOther(part) })
 }
 
@@ -46,11 +48,15 @@ func (s nodeStatus) checkConnector(name string) error {
 // remedyLines returns the catalogue's advice for a connector's error, or nil. It omits the node's
 // URL, which may contain a password.
 func (s nodeStatus) remedyLines(name string) []string {
-	problem := s.allReasons()[status.ConnectorPrefix+name]
-	if problem == "" || runbook.NamesProcedure(problem) {
+	part := status.ConnectorPrefix + name
+	reason, cause := s.allReasons()[part], s.Causes[part]
+	if run := s.Cluster.Connectors[name].Run; run != nil && s.Reasons[part] == "" {
+		cause = run.Cause
+	}
+	if reason == "" || cause.Procedure {
 		return nil
 	}
-	remedy, found := runbook.Load().Find(problem)
+	remedy, found := runbook.Load().Find(cause.Code, reason)
 	if !found {
 		return nil
 	}

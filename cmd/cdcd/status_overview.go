@@ -131,7 +131,7 @@ func connectorTable(connectors []status.Summary, columns, room int) []string {
 	for i, c := range connectors[:n] {
 		lines = append(lines, cmp.Or(marks[c.Health], "  ")+aligned[i+1])
 		if c.Problem != "" {
-			lines = append(lines, "    "+humanize.Problem(c.Problem))
+			lines = append(lines, "    "+humanize.Problem(c.Problem, c.Cause.Context))
 		}
 	}
 	if n < len(connectors) {

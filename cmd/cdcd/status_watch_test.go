@@ -15,6 +15,7 @@ import (
 	"cdcd/daemon"
 	"cdcd/event"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 )
 
 // oldStatus returns the status of a node of release 0.2 with healthy connectors.
@@ -46,7 +47,7 @@ func TestWatch_ThousandConnectors(t *testing.T) {
 	s := oldStatus(999)
 	s.Cluster.Members = append(s.Cluster.Members, cluster.Member{ID: "n2"})
 	s.Cluster.Connectors[strings.Repeat("注文", 30)+"\x1b-7"] = cluster.ConnectorView{
-		Target: "running", Node: "n1", Phase: "failed", Error: "binlog b.01:4: one\ntwo\x1b[2J", Run: &status.RunReport{},
+		Target: "running", Node: "n1", Phase: "failed", Error: "binlog b.01:4: one\ntwo\x1b[2J", Run: &status.RunReport{Cause: problem.Report{Context: 15}},
 		Source: &cluster.SourceReport{SecondsUntilPurge: new(7500.0)},
 	}
 	s.Reasons = map[string]string{"connector bad.json": "failed: invalid", "connector c000": "starting"}

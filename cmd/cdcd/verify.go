@@ -19,6 +19,7 @@ import (
 	"cdcd/internal/base/message"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/base/throttle"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify"
 	"cdcd/internal/verify/topic"
 	"cdcd/offsets"
@@ -181,6 +182,7 @@ func (v *verifier) verifyAll(ctx context.Context, args []string) error {
 	for _, name := range names {
 		v.declined = false
 		report, err := v.verifyConnector(ctx, finder, client, name)
+		err = problem.Explain(err, name)
 		v.progress.erase()
 		report = v.document.add(name, report, err)
 		if err != nil {
@@ -259,7 +261,7 @@ func (v *verifier) verifyConnector(ctx context.Context, finder daemon.Finder, cl
 	}
 	o := v.options
 	o.Throttle = throttle.New(v.limits)
-	o.Topics, err = topic.Open(ctx, topic.Config{Kafka: remote.Kafka, Store: remote.Config.Large.Store, Timeout: o.Timeout, BytesPerSecond: v.limits.Bytes})
+	o.Topics, err = topic.Open(ctx, topic.Config{Kafka: remote.Kafka, Store: remote.Config.Large.Store, Timeout: o.Timeout, BytesPerSecond: v.limits.Bytes, Interactive: true})
 	if err != nil {
 		return nil, err
 	}

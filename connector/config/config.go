@@ -11,6 +11,7 @@ import (
 	"cdcd/internal/archive"
 	"cdcd/internal/base/java"
 	"cdcd/internal/cloud/awsauth"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/repair"
 	"cdcd/sink/format"
 	"cdcd/sink/kafka"
@@ -211,7 +212,7 @@ func (p *parser) fail(name, format string, args ...any) {
 	if p.v.Wrong(name) {
 		return // the property already has an error
 	}
-	p.errs = append(p.errs, property.Error{Name: property.PublicName(name), Text: p.v.Redact(name, fmt.Sprintf(format, args...))})
+	p.errs = append(p.errs, property.Error{Name: property.PublicName(name), Text: p.v.Redact(name, fmt.Sprintf(format, args...)), Code: problem.CodeAmong(args)})
 }
 
 func (p *parser) warn(name, text string) {

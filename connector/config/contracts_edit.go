@@ -12,6 +12,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/base/message"
+	"cdcd/internal/problem"
 	"cdcd/sink/contract"
 	"cdcd/sink/printer/avro"
 	"cdcd/sink/printer/cloudevents"
@@ -36,7 +37,7 @@ func (w Worker) CheckContractEdit(p Published, next property.Map) error {
 	contracts := Contracts(next[property.Contracts])
 	var errs []error
 	if err := contract.CheckEdit(Contracts(p.Contracts...), contracts); err != nil {
-		errs = append(errs, property.Error{Name: property.Contracts, Text: contractErrorText(err)})
+		errs = append(errs, property.Error{Name: property.Contracts, Text: contractErrorText(err), Code: problem.Of(err).Code})
 	}
 	if kept := sharedTopics(Contracts(p.Config[property.Contracts]), contracts); kept != "" {
 		for _, c := range w.changedConverters(p.Config, next, p.Keys) {

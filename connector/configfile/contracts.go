@@ -1,7 +1,6 @@
 package configfile
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,6 +10,7 @@ import (
 	"strings"
 
 	"cdcd/connector/property"
+	"cdcd/internal/problem"
 	"cdcd/sink/contract"
 	"cdcd/textfile"
 )
@@ -53,7 +53,7 @@ func (c *Connector) LocateContractErrors(err error) error {
 	if text == err.Error() {
 		return err
 	}
-	return errors.New(text)
+	return problem.New(problem.Of(err).Code, text)
 }
 
 // inlineContracts replaces cdcd.contract.files with the text of these files.

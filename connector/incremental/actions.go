@@ -16,6 +16,7 @@ import (
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/base/java"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 )
@@ -135,7 +136,8 @@ func (e *Stream) applySignal(s signal.Signal) error {
 		}
 		e.executeSnapshot(s.ID, a, tables)
 		if len(unmatched) > 0 {
-			return fmt.Errorf("%w: %s", ErrNotCaptured, strings.Join(unmatched, ", "))
+			tables := strings.Join(unmatched, ", ")
+			return problem.Kind{Subject: tables}.Errorf("%w: %s", ErrNotCaptured, tables)
 		}
 	case signal.Stop:
 		named, err := e.matchQueued(a)
@@ -204,7 +206,7 @@ func (e *Stream) executeSnapshot(id string, a signal.Execute, tables []jobs.Job)
 
 // reportNotStarted reports why the snapshot of an acknowledged signal cannot start.
 func (e *Stream) reportNotStarted(cause error) {
-	e.reportError(fmt.Errorf("cannot start the requested incremental snapshot: %w", cause))
+	e.reportError(problem.Errorf("snapshot.cannot-start", "cannot start the requested incremental snapshot: %w", cause))
 }
 
 // reportError adds err to the connector's recent errors.

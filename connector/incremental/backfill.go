@@ -1,7 +1,6 @@
 package incremental
 
 import (
-	"fmt"
 	"slices"
 
 	"go.uber.org/zap"
@@ -10,6 +9,7 @@ import (
 	"cdcd/connector/internal/jobs"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/sink/contract"
 	"cdcd/snapshot"
@@ -49,7 +49,7 @@ func NewBackfill(cfg config.Config, server source.ServerInfo, log *zap.Logger) (
 		return nil, nil //nolint:nilnil // nothing requests a backfill
 	}
 	if err := newWatermarks(cfg, server).checkSupported(); err != nil && cfg.Snapshot.NewTables {
-		return nil, fmt.Errorf("cannot use cdcd.snapshot.new.tables: %w", err)
+		return nil, problem.Errorf("snapshot.new-tables", "cannot use cdcd.snapshot.new.tables: %w", err)
 	}
 	return &Backfill{filter: cfg.Filter, snapshot: cfg.Snapshot, contracts: cfg.Format.Contracts, log: log, failed: map[schema.ID]bool{}}, nil
 }

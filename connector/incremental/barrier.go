@@ -12,6 +12,7 @@ import (
 	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/repair"
 	"cdcd/source"
 )
@@ -27,7 +28,10 @@ type requestError struct {
 	sentinel error
 }
 
-func (e requestError) Is(target error) bool { return target == e.sentinel }
+func (e requestError) Unwrap() []error { return []error{e.sentinel} }
+
+// Problem keeps the code of the cause, which errors.Is must not find.
+func (e requestError) Problem() problem.Kind { return problem.Kind{Code: problem.Of(e.error).Code} }
 
 // requestHandler executes barriers and repairs for one [Stream], on the callers' goroutines.
 type requestHandler struct {

@@ -2,7 +2,6 @@ package incremental
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -12,6 +11,7 @@ import (
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 )
 
 // Request is a signal from a channel other than the binlog.
@@ -140,16 +140,16 @@ func (b *Inbox) Durable(s *event.Signals) {
 var (
 	// ErrNotStreaming means that the signal had no effect, because only a streaming connector
 	// accepts signals.
-	ErrNotStreaming = errors.New("the connector is not streaming")
+	ErrNotStreaming = problem.New("request.not-streaming", "the connector is not streaming")
 	// ErrBusy means that the stream did not accept the signal in time. The signal had no
 	// effect.
-	ErrBusy = errors.New("the connector did not accept the signal in time")
+	ErrBusy = problem.New("request.busy", "the connector did not accept the signal in time")
 	// ErrUnsettled means that a signal was accepted but is not known to be durable. After a
 	// crash it is either applied or lost entirely.
-	ErrUnsettled = errors.New("the signal was accepted, but is not confirmed as stored")
+	ErrUnsettled = problem.New("request.unconfirmed", "the signal was accepted, but is not confirmed as stored")
 	// ErrNotCaptured means that a signal was accepted, but some of the tables that it names are
 	// ignored.
-	ErrNotCaptured = errors.New("the signal names tables that are not captured")
+	ErrNotCaptured = problem.New("request.signal-refused", "the signal names tables that are not captured")
 )
 
 // Send delivers a signal and waits until its effect is durable, first waiting for the stream to

@@ -14,6 +14,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/position/errant"
+	"cdcd/internal/problem"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/snapshot"
@@ -72,7 +73,7 @@ const chunkRetryDelay = time.Second
 
 // errRetryChunk means that a chunk query failed temporarily. The stream discards the chunk and
 // starts a new one for the same rows.
-var errRetryChunk = errors.New("temporary failure reading the chunk")
+var errRetryChunk = problem.New("snapshot.retrying", "temporary failure reading the chunk")
 
 // readChunk implements [chunkReader]. The caller retries transient errors.
 func (r *pooledReader) readChunk(ctx context.Context, j chunkJob) chunkResult {
@@ -274,7 +275,7 @@ func checkBinlogEnd(end, read event.Position) error {
 }
 
 // errCondition means that the server rejected a signal's filter.
-var errCondition = errors.New("the server rejected the signal's condition for the table; correct --where, or its filter in additional-conditions")
+var errCondition = problem.New("signal.condition", "the server rejected the signal's condition for the table; correct --where, or its filter in additional-conditions")
 
 // asConditionError converts an SQL syntax or unknown-name error to errCondition. The caller
 // must already have queried the table without the signal's filter, so that only the filter can

@@ -11,6 +11,7 @@ import (
 	"cdcd/connector/internal/jobs"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 	"cdcd/sink/format"
@@ -77,7 +78,7 @@ func (h *requestHandler) repairKeys(ctx context.Context, r repair.Request) (resp
 	}
 	job, err := h.repair.newJob(r, table)
 	if err != nil {
-		return response, rejectRepair(fmt.Errorf("table %s: %w", jobs.TruncateForLog(r.Table.String()), err))
+		return response, rejectRepair(problem.Locatef("table %s: %w", jobs.TruncateForLog(r.Table.String()), err))
 	}
 	b := newPendingBarrier(ctx, job)
 	var meta event.Meta
@@ -107,7 +108,7 @@ func (h *requestHandler) repairKeys(ctx context.Context, r repair.Request) (resp
 
 func classifyReadError(table schema.ID, err error) error {
 	if errors.Is(err, errNotInnoDB) { // omit the ErrChanged that accompanies it
-		return rejectRepair(fmt.Errorf("table %s: %w", table, errNotInnoDB))
+		return rejectRepair(problem.Locatef("table %s: %w", table, errNotInnoDB))
 	}
 	err = fmt.Errorf("read table %s: %w", table, err)
 	if errors.Is(err, snapshot.ErrTooManyRows) || isPermanent(err) && !errors.Is(err, snapshot.ErrChanged) {
@@ -137,7 +138,7 @@ func (o repairOptions) newJob(r repair.Request, table *schema.Table) (*repairJob
 	case table == nil || table.ID != r.Table || !cfg.Filter.Table(r.Table):
 		return nil, errors.New("the table does not exist or is not captured; check its name and table.include.list")
 	case r.Version != 0 && r.Version != table.Version:
-		return nil, errors.New("its definition has changed; run the command again")
+		return nil, errors.New("its definition has changed during the verification")
 	case cfg.Snapshot.Select(r.Table) != "" && !r.DeleteOnly:
 		return nil, errors.New("a repair would bypass snapshot.select.statement.overrides; use cdcd snapshot --blocking instead")
 	}

@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"cdcd/connector/signal"
+	"cdcd/internal/problem"
 )
 
 // ErrBlocking stops the stream for a blocking snapshot, or for a backfill's table definitions.
@@ -24,6 +25,11 @@ type MoveError struct {
 
 func (*MoveError) Error() string {
 	return "a signal requested a new binlog position"
+}
+
+// Problem implements [problem.Typed].
+func (*MoveError) Problem() problem.Kind {
+	return problem.Kind{Code: "signal.position"}
 }
 
 func (*MoveError) Unwrap() error { return io.EOF }

@@ -19,6 +19,7 @@ import (
 	"cdcd/internal/base/panics"
 	"cdcd/internal/base/throttle"
 	"cdcd/internal/contract/publish"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/snapshot"
@@ -324,7 +325,7 @@ func (e *Stream) forwardItem(item event.Item) (event.Item, error) {
 // pauseWarningDelay is how long streaming may wait for a chunk query without a warning.
 const pauseWarningDelay = 10 * time.Second
 
-var errPausedForChunk = errors.New("streaming is paused until a slow incremental snapshot query returns; to continue now, run cdcd snapshot with --cancel")
+var errPausedForChunk = problem.New("snapshot.slow-chunk", "streaming is paused until a slow incremental snapshot query returns; to continue now, run cdcd snapshot with --cancel")
 
 // awaitTask waits for a callback from postTask and runs it.
 func (e *Stream) awaitTask(ctx context.Context) error {

@@ -2,7 +2,6 @@ package incremental
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"github.com/google/uuid"
 
 	"cdcd/connector/config"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -33,11 +33,11 @@ func newWatermarks(cfg config.Config, server source.ServerInfo) watermarks {
 }
 
 // errNoSignalTable means that watermarks are needed but no signal table is configured.
-var errNoSignalTable = errors.New("an incremental snapshot writes watermarks to a signal table if GTIDs are off or read.only=false; " +
+var errNoSignalTable = problem.New("snapshot.cannot-start", "an incremental snapshot writes watermarks to a signal table if GTIDs are off or read.only=false; "+
 	"set signal.data.collection, or read.only=true and, on MySQL, gtid_mode=ON")
 
 // errReadOnlyNoGTIDs means that watermarks are needed but the connector must not write.
-var errReadOnlyNoGTIDs = errors.New("a read-only incremental snapshot requires GTIDs; set gtid_mode=ON, or read.only=false and signal.data.collection")
+var errReadOnlyNoGTIDs = problem.New("snapshot.cannot-start", "a read-only incremental snapshot requires GTIDs; set gtid_mode=ON, or read.only=false and signal.data.collection")
 
 func (m watermarks) checkSupported() error {
 	if m.unsupported {

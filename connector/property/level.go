@@ -22,7 +22,7 @@ func (r References) CheckLevel(props Map, inherited func(name string) bool, leve
 			need, feature = r.neededLevel(props, name, inherited(name), level)
 		}
 		if need > level {
-			errs = append(errs, Error{PublicName(name), fmt.Sprintf(
+			errs = append(errs, Error{Name: PublicName(name), Text: fmt.Sprintf(
 				"%s needs release 0.%d on all nodes; upgrade them, then run: cdcd cluster finalize", feature, need)})
 		}
 	}

@@ -20,7 +20,7 @@ var errResolvedLimit = fmt.Errorf("the resolved values of ${…} references exce
 // references.
 func checkCounts(props map[string]string) error {
 	if len(props) > maxProperties {
-		return Error{"name", fmt.Sprintf("the configuration exceeds the limit of %d properties", maxProperties)}
+		return Error{Name: "name", Text: fmt.Sprintf("the configuration exceeds the limit of %d properties", maxProperties)}
 	}
 	references := 0
 	for name, value := range props {
@@ -31,7 +31,7 @@ func checkCounts(props map[string]string) error {
 		}
 	}
 	if references > maxReferences {
-		return Error{"name", fmt.Sprintf("the configuration exceeds the limit of %d references such as ${env:NAME}", maxReferences)}
+		return Error{Name: "name", Text: fmt.Sprintf("the configuration exceeds the limit of %d references such as ${env:NAME}", maxReferences)}
 	}
 	return nil
 }

@@ -9,16 +9,23 @@ import (
 
 	"cdcd/internal/base/java"
 	"cdcd/internal/base/message"
+	"cdcd/internal/problem"
 )
 
 // Error describes one invalid property. [Parse] returns these errors joined.
 type Error struct {
 	Name string // the property name
 	Text string
+	Code problem.Code // the code of the error that Text quotes, if any
 }
 
 // Error returns the property name and the message.
 func (e Error) Error() string { return e.Name + ": " + e.Text }
+
+// Problem implements [problem.Typed].
+func (e Error) Problem() problem.Kind {
+	return problem.Kind{Code: e.Code}
+}
 
 // Warning describes a problem that does not invalidate a configuration.
 type Warning struct {
@@ -95,12 +102,12 @@ func (p *parser) fail(name, format string, args ...any) {
 	if old, named := p.oldNames[name]; named {
 		name = old
 	}
-	problem := Error{PublicName(name), fmt.Sprintf(format, args...)}
+	invalid := Error{Name: PublicName(name), Text: fmt.Sprintf(format, args...), Code: problem.CodeAmong(args)}
 	if d, _ := p.v.index.find(name); d.conditional && !containsSealed(p.props[name]) {
-		p.v.deferred = append(p.v.deferred, problem)
+		p.v.deferred = append(p.v.deferred, invalid)
 		return
 	}
-	p.problems = append(p.problems, problem)
+	p.problems = append(p.problems, invalid)
 }
 
 func (p *parser) warn(name, format string, args ...any) {

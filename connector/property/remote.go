@@ -8,9 +8,9 @@ import (
 	"io"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
+	"cdcd/internal/problem"
 	"cdcd/keystore"
 )
 
@@ -65,16 +65,11 @@ func (r secretStore) get(path string) ([]byte, error) {
 
 // errUnavailable marks a failure that may be transient, such as a token that is being renewed
 // or a service that is restarting.
-var errUnavailable = errors.New("the secret provider is unavailable")
+var errUnavailable = problem.New("secret.unavailable", "the secret provider is unavailable")
 
 // SaysAway reports whether err means that a secret provider is unavailable: a secret store or
 // an ${exec:…} program failed. It also detects joined errors.
-//
-// SaysAway searches the error text, because [Error] does not wrap its cause. Other cdcd
-// releases use a different text, so pass only errors from this process.
-func SaysAway(err error) bool {
-	return err != nil && strings.Contains(err.Error(), errUnavailable.Error())
-}
+func SaysAway(err error) bool { return problem.Has(err, "secret.unavailable") }
 
 // Asks reports whether a configuration references secret stores or programs, which can be slow
 // to respond.

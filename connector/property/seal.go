@@ -14,6 +14,8 @@ import (
 	"strings"
 
 	"cdcd/internal/base/redact"
+	"cdcd/internal/problem"
+	"cdcd/internal/problem/frozen"
 )
 
 const (
@@ -29,18 +31,11 @@ const (
 // sealedEncoding is strict and unpadded, so that each ciphertext has exactly one encoding.
 var sealedEncoding = base64.RawURLEncoding.Strict()
 
-// Do not reword these strings. [SaysUnopened] looks for them in errors from other nodes, and so
-// do older releases.
-const (
-	noKeyMarker    = "the value is sealed, and there is no cluster.secret to open it with"
-	wrongKeyMarker = "the sealed value does not open: cluster.secret differs from the one it was sealed with, or the value was sealed for another connector or property, or has been changed"
-)
-
 // Errors from encrypting and decrypting property values.
 var (
 	errNoKey        = errors.New("cannot encrypt the value without cluster.secret; set it, or use a reference such as ${env:NAME} or ${file:/path}")
-	errNoKeyToOpen  = errors.New("cannot decrypt the value; set cluster.secret (" + noKeyMarker + ")")
-	errDoesNotOpen  = errors.New("cannot decrypt the value; restore the original cluster.secret, or set the property again (" + wrongKeyMarker + ")")
+	errNoKeyToOpen  = problem.New("config.sealed", "cannot decrypt the value; set cluster.secret ("+frozen.NoKey+")")
+	errDoesNotOpen  = problem.New("config.sealed", "cannot decrypt the value; restore the original cluster.secret, or set the property again ("+frozen.WrongKey+")")
 	errPartlySealed = errors.New("an encrypted ${sealed:…} must be the entire value, with no text around it")
 )
 
@@ -175,9 +170,7 @@ func (k Key) Open(connector string, m Map) (Map, error) {
 
 // SaysUnopened reports whether an error message, possibly from another node, is about a sealed
 // value that could not be decrypted.
-func SaysUnopened(text string) bool {
-	return strings.Contains(text, wrongKeyMarker) || strings.Contains(text, noKeyMarker)
-}
+func SaysUnopened(text string) bool { return frozen.QuotesUnopened(text) }
 
 // SealText encrypts a string that belongs to a connector but is not a property.
 func (k Key) SealText(connector, text string) (string, error) { return k.seal(connector, "", text) }
@@ -270,7 +263,7 @@ func mapProperties(connector string, m Map, change func(name, value string) (str
 	for _, name := range slices.Sorted(maps.Keys(m)) {
 		changedName, value, err := change(name, m[name])
 		if err != nil {
-			errs = append(errs, Error{PublicName(name), err.Error()})
+			errs = append(errs, Error{Name: PublicName(name), Text: err.Error(), Code: problem.Of(err).Code})
 		}
 		changed[changedName] = value
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"cdcd/internal/base/java"
+	"cdcd/internal/problem"
 )
 
 // Signal is a parsed command to a running connector.
@@ -76,9 +77,9 @@ func (Window) isAction()      {}
 
 var (
 	// ErrUnknown means that a signal's type is unknown.
-	ErrUnknown = errors.New("unknown signal type")
+	ErrUnknown = problem.New("signal.invalid", "unknown signal type")
 	// ErrMalformed means that a signal's data is invalid for its type.
-	ErrMalformed = errors.New("malformed signal data")
+	ErrMalformed = problem.New("signal.invalid", "malformed signal data")
 )
 
 // Parse parses a signal. Errors wrap ErrUnknown or ErrMalformed and never quote data.

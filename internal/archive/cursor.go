@@ -9,6 +9,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/base/panics"
+	"cdcd/internal/problem"
 )
 
 // Cursor reads the complete transactions of one chain. It is not safe for concurrent use.
@@ -245,7 +246,7 @@ func (r *chainReader) next(ctx context.Context) ([]Event, error) {
 		return nil, err
 	}
 	// The cause is not wrapped, because it would make the error final.
-	return nil, fmt.Errorf("%w: a retry reads the same transactions from another segment: %s", ErrUnavailable, err.Error())
+	return nil, fmt.Errorf("%w: a retry reads the same transactions from another segment: %w", ErrUnavailable, problem.Quote(err))
 }
 
 // readEvents returns events from one side of the segment's last boundary.

@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"strings"
 
+	"cdcd/internal/problem"
 	"cdcd/textfile"
 )
 
@@ -71,7 +72,7 @@ func (c Config) loadKeys() ([]key, error) {
 	}
 	generated, err := parseKey(keyComment.ReplaceAllString(string(text), ""))
 	if err != nil {
-		return nil, fmt.Errorf("the archive key file %s is damaged; restore it from a backup", c.KeyFile)
+		return nil, problem.Errorf("archive.key-file", "the archive key file %s is damaged; restore it from a backup", c.KeyFile)
 	}
 	return append(keys, generated), nil
 }

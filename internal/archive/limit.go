@@ -2,16 +2,16 @@ package archive
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"cdcd/event"
 	"cdcd/internal/position"
+	"cdcd/internal/problem"
 )
 
-var errEmpty = errors.New("the binlog archive is empty; check the archiver with cdcd status")
+var errEmpty = problem.New("archive.empty", "the binlog archive is empty; check the archiver with cdcd status")
 
 // Limit is one end of a range, as an operator states it: a time, a GTID set, or a file and offset
 // without a server. The zero value is the archive's own end.

@@ -14,6 +14,7 @@ import (
 
 	"cdcd/internal/base/panics"
 	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/problem"
 )
 
 const (
@@ -22,7 +23,7 @@ const (
 	maxListings = 32
 )
 
-var errUnstable = fmt.Errorf("%w: the list of segments keeps changing", ErrUnavailable)
+var errUnstable = problem.Errorf("archive.unavailable", "%w: the list of segments keeps changing", ErrUnavailable)
 
 // object is a listed segment.
 type object struct {

@@ -8,13 +8,14 @@ import (
 	"slices"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 )
 
 var (
 	// ErrNotArchived means that a position is before the archive, or that nothing follows it.
-	ErrNotArchived = errors.New("the binlog archive does not contain the changes after the position")
+	ErrNotArchived = problem.New("archive.not-archived", "the binlog archive does not contain the changes after the position")
 	// ErrAmbiguous means that a position occurs both before and after a binlog reset.
-	ErrAmbiguous = errors.New("the position occurs more than once in the binlog archive")
+	ErrAmbiguous = problem.New("archive.ambiguous", "the position occurs more than once in the binlog archive")
 )
 
 // IsAbsent reports whether an error of [Archive.Read] means that the changes appear never to have
@@ -31,6 +32,10 @@ type deletedError string
 
 func (e deletedError) Error() string {
 	return "segment " + string(e) + ", which has expired or is missing"
+}
+
+func (deletedError) Problem() problem.Kind {
+	return problem.Kind{Code: "archive.expired"}
 }
 
 // continues reports whether r has the transactions that directly follow p.

@@ -9,17 +9,19 @@ import (
 	"io/fs"
 
 	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/problem"
 )
 
 var (
 	// ErrDamaged means that a segment was modified, truncated or renamed.
-	ErrDamaged = errors.New("the segment is damaged")
+	ErrDamaged = problem.New("archive.damaged", "the segment is damaged")
 	// ErrUnknownKey means that a segment's key is not configured.
-	ErrUnknownKey = errors.New("unknown archive key")
+	ErrUnknownKey = problem.New("archive.unknown-key", "unknown archive key")
 	// ErrVersion means that a newer release wrote a segment.
-	ErrVersion = errors.New("unsupported segment version")
+	ErrVersion = problem.New("archive.version", "unsupported segment version")
 	// ErrUnavailable wraps a failure of the store. A retry may succeed.
-	ErrUnavailable = errors.New("the archive store is unavailable")
+	ErrUnavailable = problem.Kind{Code: "archive.unavailable", Retry: problem.Always, Class: problem.Source, Link: problem.ArchiveLink}.
+			New("the archive store is unavailable")
 )
 
 func damageError(reason string) error { return fmt.Errorf("%w: %s", ErrDamaged, reason) }

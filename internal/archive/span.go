@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 )
 
 // Span is the union of ranges that overlap or adjoin.
@@ -40,6 +41,11 @@ func (e *GapError) Error() string {
 		return fmt.Sprintf("the binlog archive has a gap from %s to %s: the binlog was purged or reset, or the server changed, before it was archived", from, to)
 	}
 	return fmt.Sprintf("the binlog archive has a gap from %s to %s: %v", from, to, e.Err)
+}
+
+// Problem implements [problem.Typed].
+func (*GapError) Problem() problem.Kind {
+	return problem.Kind{Code: "archive.gap"}
 }
 
 // Unwrap returns Err.
@@ -177,6 +183,10 @@ func (e missingError) Error() string {
 		return fmt.Sprintf("segment %s is missing; restore it from a backup", e.first)
 	}
 	return fmt.Sprintf("segments %s to %s are missing; restore them from a backup", e.first, e.last)
+}
+
+func (missingError) Problem() problem.Kind {
+	return problem.Kind{Code: "archive.damaged"}
 }
 
 func (missingError) Unwrap() error { return fs.ErrNotExist }

@@ -12,6 +12,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/cloud/objectstore"
 	"cdcd/internal/cloud/s3store"
+	"cdcd/internal/problem"
 	"cdcd/internal/sinkwrap"
 	"cdcd/sink/format"
 	"cdcd/sink/kafka"
@@ -19,9 +20,9 @@ import (
 )
 
 var (
-	errStore          = errors.New("waiting for the store of large values")
-	errSlowValue      = errors.New("the Kafka transaction repeatedly timed out at a large value")
-	errNoTransactions = errors.New("cdcd.large.values=chunk requires Kafka transactions, which the brokers do not support; use store")
+	errStore          = problem.New("large.store", "waiting for the store of large values")
+	errSlowValue      = problem.New("large.timeout", "the Kafka transaction repeatedly timed out at a large value")
+	errNoTransactions = problem.New("large.chunk-settings", "cdcd.large.values=chunk requires Kafka transactions, which the brokers do not support; use store")
 )
 
 func storeError(cause error) error {

@@ -17,6 +17,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/internal/cloud/objectstore"
 	"cdcd/internal/large/largevalue"
+	"cdcd/internal/problem"
 	"cdcd/internal/sinkwrap"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
@@ -31,7 +32,7 @@ const (
 	headerBytes = 256
 )
 
-var errCompacted = errors.New("cdcd.large.values=chunk requires cleanup.policy=delete, because compaction would keep only a value's last part")
+var errCompacted = problem.New("large.chunk-settings", "cdcd.large.values=chunk requires cleanup.policy=delete, because compaction would keep only a value's last part")
 
 // writer replaces the large records of one session.
 type writer struct {

@@ -5,16 +5,7 @@ import (
 	"slices"
 
 	"cdcd/internal/base/message"
-)
-
-// The values of [Mark.Unverifiable] that affect a mark's command, in order of precedence. They are stored.
-const (
-	UnknownDefinition = "the table's definition is unknown"
-	Outbox            = "the table is an outbox"
-	NoStream          = "snapshot.mode does not stream changes"
-	Overridden        = "the table has a select override"
-	Keyless           = "the table has no key"
-	Unordered         = "the table has no key by which its rows can be read in order"
+	"cdcd/internal/problem/frozen"
 )
 
 // Remedy is a way to end a mark. The values are stored.
@@ -52,7 +43,7 @@ func NeedsRebuild(reason string, irreplaceable bool) Obstacle {
 // Remedy returns the way to end m.
 func (m Mark) Remedy() Remedy {
 	switch {
-	case m.Unverifiable == UnknownDefinition:
+	case m.Unverifiable == frozen.UnknownDefinition:
 		return ByRestart
 	case m.Reason == Unverified && m.Refusal() == "":
 		return cmp.Or(m.Obstacle.Remedy, ByVerification)
@@ -71,11 +62,11 @@ func (m Mark) Remedy() Remedy {
 // allowsSnapshot is false for an outbox, whose events a snapshot would repeat, and for an override, which
 // that of a signal ignores.
 func (m Mark) allowsSnapshot() bool {
-	return m.Dropped.IsZero() && !slices.Contains([]string{Outbox, NoStream, Overridden}, m.Unverifiable)
+	return m.Dropped.IsZero() && !slices.Contains([]string{frozen.Outbox, frozen.NoStream, frozen.Overridden}, m.Unverifiable)
 }
 
 func (m Mark) snapshotCommand(connector string) string {
-	return message.SnapshotCommand(connector, m.Unverifiable == Keyless || m.Unverifiable == Unordered, m.Output.Table.String())
+	return message.SnapshotCommand(connector, m.Unverifiable == frozen.Keyless || m.Unverifiable == frozen.Unordered, m.Output.Table.String())
 }
 
 // Refusal returns the reason why the remedy is not ByRepair.
@@ -126,7 +117,7 @@ func (m Mark) Steps(connector string) []Step {
 		}
 	case ByDismissal:
 		// A keyless topic would get every row twice.
-		if m.MayLackRows() && !m.KeyChanged && m.Obstacle.Remedy == "" && m.allowsSnapshot() && m.Unverifiable != Keyless && m.Output.Contract == "" {
+		if m.MayLackRows() && !m.KeyChanged && m.Obstacle.Remedy == "" && m.allowsSnapshot() && m.Unverifiable != frozen.Keyless && m.Output.Contract == "" {
 			return []Step{{"Publish its rows again, which deletes no keys", m.snapshotCommand(connector)}}
 		}
 	case ByRepair, ByDeletes, BySnapshot, ByVerification:

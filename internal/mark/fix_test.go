@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"cdcd/internal/problem/frozen"
 	"cdcd/schema"
 )
 
@@ -20,12 +21,12 @@ func TestFixCommand(t *testing.T) {
 	}{
 		{Mark{Key: values}, `cdcd verify 'my shop' --marked --repair`},
 		{Mark{Key: values, Unverifiable: "Pulsar"}, "cdcd snapshot " + names},
-		{Mark{Key: values, Unverifiable: Keyless}, "cdcd snapshot --blocking " + names},
-		{Mark{Key: values, Unverifiable: Unordered}, "cdcd snapshot --blocking " + names},
-		{Mark{Key: values, Unverifiable: Outbox}, dismiss + "--reason values"},
+		{Mark{Key: values, Unverifiable: frozen.Keyless}, "cdcd snapshot --blocking " + names},
+		{Mark{Key: values, Unverifiable: frozen.Unordered}, "cdcd snapshot --blocking " + names},
+		{Mark{Key: values, Unverifiable: frozen.Outbox}, dismiss + "--reason values"},
 		{Mark{Key: values, Unverifiable: "Pulsar", KeyChanged: true}, dismiss + "--reason values"},
 		{Mark{Key: values, Unverifiable: "dropped", Dropped: time.Now()}, dismiss + "--reason values"},
-		{Mark{Key: Key{Output{Table: output.Table, Contract: "v1"}, Removed}, Unverifiable: Keyless}, dismiss + "--contract v1 --reason removed"},
+		{Mark{Key: Key{Output{Table: output.Table, Contract: "v1"}, Removed}, Unverifiable: frozen.Keyless}, dismiss + "--contract v1 --reason removed"},
 	} {
 		if got := tc.m.FixCommand("my shop"); got != tc.want {
 			t.Errorf("got  %s\nwant %s", got, tc.want)

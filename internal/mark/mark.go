@@ -7,6 +7,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/mark/note"
+	"cdcd/internal/problem/frozen"
 	"cdcd/schema"
 )
 
@@ -71,7 +72,8 @@ type Mark struct {
 	Altered    bool `json:"altered,omitempty"`    // some cause of an [Unverified] mark is DDL
 	// OnlyRemoves means that no cause of a [Cascade] mark has updated rows. Storing it needs level 5.
 	OnlyRemoves bool `json:"onlyRemoves,omitempty"`
-	// Unverifiable explains why cdcd verify cannot repair the output, or is "".
+	// Unverifiable explains why cdcd verify cannot repair the output, or is "". Only the sentences of package
+	// frozen affect the remedy.
 	Unverifiable string `json:"unverifiable,omitempty"`
 	// Obstacle explains why an ordinary repair cannot end the mark, although the output may be verifiable.
 	Obstacle Obstacle `json:"obstacle,omitzero"`
@@ -110,7 +112,7 @@ const HidingEdit = "an edit changed which values are hidden"
 // SnapshotRepairs reports whether a snapshot, which publishes no deletes, can clear the mark.
 func (m Mark) SnapshotRepairs() bool {
 	// A snapshot replaces neither the records of removed rows nor those without a key.
-	keepsHidden := m.Cause == HidingEdit && (m.Refusal() == "" || m.Obstacle.Remedy != "" || m.Unverifiable == Keyless)
+	keepsHidden := m.Cause == HidingEdit && (m.Refusal() == "" || m.Obstacle.Remedy != "" || m.Unverifiable == frozen.Keyless)
 	return m.KeepsKeysValid() && !keepsHidden
 }
 

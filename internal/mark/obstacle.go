@@ -3,9 +3,9 @@ package mark
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"cdcd/internal/mark/note"
+	"cdcd/internal/problem/frozen"
 	"cdcd/schema"
 )
 
@@ -23,13 +23,6 @@ type Traits struct {
 	// KeySpace holds the constants that distinguish the record keys from those of other tables, or "".
 	KeySpace string
 }
-
-// SharedKeys and a topic are the reason why no repair writes to a topic whose keys do not identify their table.
-const SharedKeys = "other tables also write to topic "
-
-// ExcludedSources is the reason why no repair writes if the server has transactions that the stream omits.
-const ExcludedSources = "a repair would publish the changes that gtid.source.includes or gtid.source.excludes omits; " +
-	"if those sources no longer write, set gtid.source.filter.dml.events=false"
 
 // topicUse describes the outputs that write to one topic.
 type topicUse struct {
@@ -58,9 +51,9 @@ func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle
 	case needsDeletes && m.Unverifiable != "":
 		return Obstacle{m.Unverifiable, ByDeletes}
 	case needsDeletes && r.omitsSources:
-		return Obstacle{ExcludedSources, ByDeletes}
+		return Obstacle{frozen.ExcludedSources, ByDeletes}
 	case r.omitsSources && m.Obstacle.dependsOnConfiguration(): // a snapshot would publish those changes too
-		return Obstacle{ExcludedSources, ByDismissal}
+		return Obstacle{frozen.ExcludedSources, ByDismissal}
 	case m.Unverifiable != "": // DDL may be about to make the output verifiable
 		return m.Obstacle
 	}
@@ -68,12 +61,12 @@ func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle
 	switch shared := len(use.outputs) > 1; {
 	case m.Obstacle.Remedy == ByRebuild:
 		return clipObstacle(NeedsRebuild(m.Obstacle.Reason, shared || traits.RetainsKeys || r.omitsSources))
-	case m.Obstacle != Obstacle{} && !strings.HasPrefix(m.Obstacle.Reason, SharedKeys):
+	case m.Obstacle != Obstacle{} && !frozen.IsSharedKeys(m.Obstacle.Reason):
 		return m.Obstacle
 	case traits.Unmappable != "" && m.Reason == Values && m.SnapshotRepairs():
 		return Obstacle{Reason: Clip(traits.Unmappable)}
 	case shared && (traits.KeySpace == "" || r.countKeySpace(use, traits.KeySpace) > 1):
-		return Obstacle{Reason: Clip(SharedKeys + m.Topic)}
+		return Obstacle{Reason: Clip(frozen.SharedKeys + m.Topic)}
 	}
 	return Obstacle{}
 }
@@ -102,10 +95,10 @@ func (m Mark) mayChangeKeys() bool { return m.KeyChanged || m.MayMoveKeys() }
 
 // dependsOnConfiguration reports whether an edit of the connector can remove o.
 func (o Obstacle) dependsOnConfiguration() bool {
-	return o.Remedy == "" || o.Remedy == ByDeletes || o.Reason == ExcludedSources
+	return o.Remedy == "" || o.Remedy == ByDeletes || o.Reason == frozen.ExcludedSources
 }
 
-// SetOmitsSources states whether [ExcludedSources] applies, from the next SetTables on.
+// SetOmitsSources states whether [frozen.ExcludedSources] applies, from the next SetTables on.
 func (r *Recorder) SetOmitsSources(omits bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

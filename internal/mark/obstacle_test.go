@@ -5,6 +5,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/internal/problem/frozen"
 	"cdcd/schema"
 )
 
@@ -33,7 +34,7 @@ func TestRemedy_IsKnownFromTheStart(t *testing.T) {
 		"plain": {topic: "plain"}, "archive": {"archive", Traits{RetainsKeys: true}}, "masked": {"masked", Traits{Unmappable: "masked"}},
 		"merged1": {topic: "merged"}, "merged2": {topic: "merged"},
 		"shard1": {"shards", Traits{KeySpace: "1"}}, "shard2": {"shards", Traits{KeySpace: "2"}}, "shard3": {"shards", Traits{KeySpace: "2"}},
-		"skips": {"skips", Traits{Unverifiable: "skips updates", CanDelete: true}}, "unknown": {"", Traits{Unverifiable: UnknownDefinition}},
+		"skips": {"skips", Traits{Unverifiable: "skips updates", CanDelete: true}}, "unknown": {"", Traits{Unverifiable: frozen.UnknownDefinition}},
 	}
 	f := func(table string, c Cause, want, beforeFinalize Remedy) {
 		t.Helper()
@@ -140,7 +141,7 @@ func TestRemedy_NewDoubtNeedsVerification(t *testing.T) {
 }
 
 func TestRemedy_KeepsObstacleAfterKeyChange(t *testing.T) {
-	for found, want := range map[Obstacle]Remedy{NeedsRebuild("reason", false): ByRebuild, {ExcludedSources, ByDeletes}: ByDismissal} {
+	for found, want := range map[Obstacle]Remedy{NeedsRebuild("reason", false): ByRebuild, {frozen.ExcludedSources, ByDeletes}: ByDismissal} {
 		r, o := routes{"a": {"a", Traits{CanDelete: true}}}.newRecorder(true), Output{Table: tableID("a")}
 		r.Add(Cause{Reason: Removed, Outputs: []Output{o}, KeyChanged: true}, "cause")
 		r.SetObstacles(o, r.set.serial, map[Reason]Obstacle{Removed: found})

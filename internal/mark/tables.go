@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"cdcd/internal/problem/frozen"
 	"cdcd/schema"
 )
 
@@ -29,8 +30,8 @@ func (r *Recorder) describe(m Mark) Mark {
 	former := m.Unverifiable
 	switch t, known := r.tables[m.Output.Table]; {
 	case !known && r.tables == nil, m.Output.IsAll(), !known && !m.Dropped.IsZero():
-	case !known, t == nil && m.Unverifiable == UnknownDefinition: // the schema history may lack an added or renamed table
-		m.Unverifiable, m.Topic = UnknownDefinition, ""
+	case !known, t == nil && m.Unverifiable == frozen.UnknownDefinition: // the schema history may lack an added or renamed table
+		m.Unverifiable, m.Topic = frozen.UnknownDefinition, ""
 	case t == nil:
 		m.Unverifiable, m.Topic, m.Dropped = "the table does not exist", "", cmp.Or(m.Dropped, time.Now().UTC())
 	default:
@@ -126,12 +127,12 @@ func (r *Recorder) SetTable(id schema.ID, t *schema.Table) (before *schema.Table
 	return before
 }
 
-// SetUnknown gives [UnknownDefinition] to the marks of tables that exist, although the schema history lacks them.
+// SetUnknown gives [frozen.UnknownDefinition] to the marks of tables that exist, although the schema history lacks them.
 func (r *Recorder) SetUnknown(ids []schema.ID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, m := range r.marksOf(ids...) {
-		m.Unverifiable, m.Topic, m.Dropped = UnknownDefinition, "", time.Time{}
+		m.Unverifiable, m.Topic, m.Dropped = frozen.UnknownDefinition, "", time.Time{}
 		r.refresh(m)
 	}
 }

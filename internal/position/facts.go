@@ -1,12 +1,12 @@
 package position
 
 import (
-	"errors"
 	"slices"
 	"strings"
 
 	"cdcd/event"
 	"cdcd/internal/position/gtid"
+	"cdcd/internal/problem"
 )
 
 // Scope selects the facts to read from a server. Listing its files is costly: the server opens each
@@ -103,4 +103,4 @@ func (s *Facts) Common(read Set) Set {
 }
 
 // ErrReassigned means that a server has another transaction under a GTID that was read.
-var ErrReassigned = errors.New("now identifies another transaction")
+var ErrReassigned = problem.New("position.reassigned", "now identifies another transaction")

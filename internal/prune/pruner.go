@@ -18,6 +18,7 @@ import (
 	"cdcd/internal/mark"
 	"cdcd/internal/mark/note"
 	"cdcd/internal/position"
+	"cdcd/internal/problem"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/source"
@@ -177,7 +178,7 @@ func listArchived(ctx context.Context, dataDir string, cfg archive.Config) (span
 		return nil, err
 	}
 	if len(catalog.Ranges()) == 0 {
-		return nil, errors.New("the binlog archive has no readable range; check cdcd.archive.store.url")
+		return nil, problem.New("history.prune", "the binlog archive has no readable range; check cdcd.archive.store.url")
 	}
 	for _, r := range catalog.Ranges() {
 		start, err1 := position.Parse(r.First.Start)

@@ -3,7 +3,6 @@ package server
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,16 +11,17 @@ import (
 	"cdcd/event"
 	"cdcd/internal/position"
 	"cdcd/internal/position/loss"
+	"cdcd/internal/problem"
 	"cdcd/internal/server/monitor"
 	"cdcd/schema"
 	"cdcd/source"
 )
 
 // ErrNoGTIDs means that a server or the stored position has no GTIDs.
-var ErrNoGTIDs = errors.New("a list of servers in database.hostname requires GTIDs")
+var ErrNoGTIDs = problem.New("failover.unsuitable", "a list of servers in database.hostname requires GTIDs")
 
 // ErrUnlogged means that a server's binlog would lack changes of captured tables.
-var ErrUnlogged = errors.New("the server does not log all captured tables")
+var ErrUnlogged = problem.New("failover.unsuitable", "the server does not log all captured tables")
 
 // Server is the result of inspecting a database server.
 type Server struct {
@@ -74,7 +74,8 @@ func (s *Server) CheckLogging(tables []schema.ID) error {
 	r := s.Replication
 	switch {
 	case !r.ReplicationChecked:
-		return errors.New(r.Problems[len(r.Problems)-1].String())
+		last := r.Problems[len(r.Problems)-1]
+		return problem.New(last.Code, last.String())
 	case !s.Info.LogsReplicated && (s.IsReplica() || s.Info.Galera):
 		return fmt.Errorf("%w: log_replica_updates (log_slave_updates) is OFF", ErrUnlogged)
 	case r.FilteredTables > 0:
@@ -135,9 +136,6 @@ func (s *Server) Role() loss.Role {
 		Member: s.Info.Galera || r.HasGroup, ReadOnly: r.ReadOnly,
 	}
 }
-
-// RestoreAdvice is the procedure for a restored database.
-const RestoreAdvice = "start over with cdcd offsets reset NAME --to now, then run cdcd verify NAME --repair"
 
 // KeepsUp reports whether the server receives changes, and applies them without a configured delay.
 func (s *Server) KeepsUp() bool {

@@ -19,18 +19,26 @@ type runFlags struct {
 	marked, unverified, repair bool
 	command                    string // set if the reader has not run the command
 	named                      string // the command with the table's name
+	suggested                  string // the command for a reader who has run none
 }
+
+// forStatus returns the flags for a reader of the stored result.
+func (f runFlags) forStatus() runFlags { return runFlags{command: f.suggested, named: f.named} }
 
 func (v *verifier) newRunFlags(output *compare.Output, result *Result) runFlags {
 	all := "cdcd verify " + message.ShellWord(v.Config.Name)
 	f := runFlags{named: all + " " + message.ShellWord(result.Table)}
-	if v.Unattended != nil {
-		f.command = f.named
-	} else {
-		f.marked, f.unverified, f.repair = v.Marked, v.Unverified, v.Confirm != nil
+	f.suggested = f.named
+	if output.RepairExcluded {
+		f.suggested = all // the suggested repair would delete the retained keys if it named the table
 	}
-	if output.RepairExcluded && (v.Unattended != nil || result.Named && !f.marked && !f.unverified && !f.repair) {
-		f.command = all // the suggested repair would delete the retained keys if it named the table
+	if v.Unattended != nil {
+		f.command = f.suggested
+		return f
+	}
+	f.marked, f.unverified, f.repair = v.Marked, v.Unverified, v.Confirm != nil
+	if output.RepairExcluded && result.Named && !f.marked && !f.unverified && !f.repair {
+		f.command = all
 	}
 	return f
 }
@@ -56,32 +64,41 @@ func (f runFlags) adviseRun(marked bool) string {
 }
 
 // advise returns a reason with the next step.
-func (r *Result) advise(reason string, remedy decide.Remedy) string {
+func (r *Result) advise(reason string, remedy decide.Remedy, flags runFlags) string {
 	switch remedy {
 	case decide.Repair:
-		return reason + "; " + r.flags.adviseRun(r.flags.unverified && r.SetsMark()) // --unverified omits a marked topic
+		return reason + "; " + flags.adviseRun(flags.unverified && r.SetsMark()) // --unverified omits a marked topic
 	case decide.RepairAll:
-		return reason + "; " + r.flags.adviseRun(true) + " to publish them, or dismiss the mark"
+		return reason + "; " + flags.adviseRun(true) + " to publish them, or dismiss the mark"
 	case decide.DeleteExtra:
-		return reason + "; to delete all keys without a row, run " + r.flags.named + " --marked --repair --delete-extra"
+		return reason + "; to delete all keys without a row, run " + flags.named + " --marked --repair --delete-extra"
 	case decide.Rebuild:
 		if r.situation.Topic.Irreplaceable {
 			return reason + "; move the consumers to a new topic, or dismiss the mark"
 		}
 		return reason + "; rebuild the topic (see docs/guides/marks.md), or dismiss the mark"
 	case decide.Inspect:
-		if r.flags.command != "" {
-			return reason + "; to list the keys, run " + r.flags.command
+		if flags.command != "" {
+			return reason + "; to list the keys, run " + flags.command
 		}
-	case decide.OtherMeans:
+	case decide.OtherMeans, decide.Clear:
 	}
 	return reason
 }
 
-// explainKept returns the reason why r does not clear m, or "".
-func (r *Result) explainKept(m mark.Mark) string {
+// disproves reports whether r shows that the topic lacks the damage of m, when the comparison began.
+func (r *Result) disproves(m mark.Mark) bool {
+	_, remedy := r.situation.Keeps(m, r.Decision)
+	return remedy == decide.Clear && r.Skipped == "" && (r.unlocated == nil || !decide.MayStrandKeys(m))
+}
+
+// clears reports whether r ends m.
+func (r *Result) clears(m mark.Mark) bool { return r.disproves(m) && m.Serial <= r.through }
+
+// explainKept returns the reason why r does not clear m, with advice for the reader that flags describes.
+func (r *Result) explainKept(m mark.Mark, flags runFlags) string {
 	reason, remedy := r.situation.Keeps(m, r.Decision)
-	omitted := r.flags.unverified && m.Reason.IsDamage() // the same command would now omit the topic
+	omitted := flags.unverified && m.Reason.IsDamage() // the same command would now omit the topic
 	switch {
 	case r.Skipped != "":
 		return "the topic was not compared; cdcd marks list shows how to end the mark"
@@ -90,15 +107,13 @@ func (r *Result) explainKept(m mark.Mark) string {
 	case remedy == decide.OtherMeans:
 		return reason + "; cdcd marks list shows how to end the mark"
 	case omitted && remedy == decide.Repair:
-		return reason + "; " + r.flags.adviseRun(true)
-	case reason != "":
-		return r.advise(reason, remedy)
-	case omitted && m.Serial > r.through:
-		return laterCause + "; " + r.flags.adviseRun(true)
-	case m.Serial > r.through:
-		return causeAfterScan
+		return reason + "; " + flags.adviseRun(true)
+	case remedy != decide.Clear:
+		return r.advise(reason, remedy, flags)
+	case omitted:
+		return laterCause + "; " + flags.adviseRun(true)
 	}
-	return ""
+	return causeAfterScan
 }
 
 // findObstacles covers the given marks, and the one that the run may set.
@@ -110,7 +125,7 @@ func (r *Result) findObstacles(marks []mark.Mark) map[mark.Reason]mark.Obstacle 
 		t, listed := &r.situation.Topic, o.Reason == r.listedRefusal
 		switch {
 		case !m.Reason.IsDamage():
-			if len(marks) > 1 || kept == "" || r.SetsMark() || (r.IsTransient() && !r.rewritten) {
+			if len(marks) > 1 || remedy == decide.Clear || r.SetsMark() || (r.IsTransient() && !r.rewritten) {
 				continue
 			}
 			o = mark.Obstacle{Reason: kept, Remedy: mark.ByDismissal} // another verification would have the same result

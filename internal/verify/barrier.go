@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cdcd/internal/base/deadline"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/repair"
 	"cdcd/offsets"
 	"cdcd/retry"
@@ -70,7 +71,7 @@ func (v *verifier) retryRequest(ctx context.Context, request func(context.Contex
 		return err != nil && !errors.Is(err, repair.ErrRejected) && !errors.Is(err, offsets.ErrLevel), err
 	})
 	if err != nil && limited.Err() != nil && ctx.Err() == nil {
-		return fmt.Errorf("timed out after %s waiting for the connector: %w; check cdcd status, or increase --timeout", v.Timeout, cause)
+		return problem.Kind{Advice: problem.Advise("To wait longer, increase --timeout")}.Errorf("timed out after %s waiting for the connector: %w; check cdcd status", v.Timeout, cause)
 	}
 	return err
 }

@@ -2,11 +2,11 @@ package verify
 
 import (
 	"context"
-	"errors"
 	"path/filepath"
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/rows"
 	"cdcd/internal/verify/spill"
@@ -111,7 +111,7 @@ func (c *comparison) readToEnd(ctx context.Context, position *topic.Offsets, vis
 	}
 	from := *position
 	if countOffsets(end, from) > 0 {
-		return errors.New("the topic has lost records that were already read; run the command again with --restart")
+		return problem.Kind{Advice: problem.Advise("run the command again with --restart")}.New("the topic has lost records that were already read")
 	}
 	next := make(topic.Offsets, len(end))
 	copy(next, from)

@@ -83,7 +83,7 @@ func (c checkpoint) conclude(finished []task) (differences []repair.Difference, 
 			differences = append(differences, repair.Difference{Output: t.markOutput(), Keys: n})
 		}
 		for _, m := range c.marks[t.outputID] {
-			if t.result.explainKept(m) != "" {
+			if !t.result.clears(m) {
 				continue
 			}
 			i := slices.IndexFunc(clean, func(s mark.Selector) bool { return s.Reason == m.Reason && s.Through == t.result.through })
@@ -208,7 +208,7 @@ func (v *verifier) reportRemaining(remaining status.MarkList) {
 		case m.Unverifiable != "":
 			v.reportMark(m.Key, m.Unverifiable+"; to clear it, run "+listCommands(m))
 		case result != nil:
-			v.reportMark(m.Key, cmp.Or(result.explainKept(m.Mark), causeAfterScan))
+			v.reportMark(m.Key, result.explainKept(m.Mark, result.flags))
 		case len(v.report.Results) == len(v.tasks):
 			v.reportMark(m.Key, causeAfterScan)
 		}

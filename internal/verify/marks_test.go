@@ -14,7 +14,7 @@ import (
 	"cdcd/offsets"
 )
 
-func TestExplainKept_KeepsMarksThatItDidNotCover(t *testing.T) {
+func TestClears_KeepsMarksThatItDidNotCover(t *testing.T) {
 	for name, c := range map[string]struct {
 		result Result
 		mark   mark.Mark
@@ -25,8 +25,8 @@ func TestExplainKept_KeepsMarksThatItDidNotCover(t *testing.T) {
 		"skipped":     {result: Result{Skipped: "no key"}, kept: true},
 		"no registry": {result: Result{unlocated: context.DeadlineExceeded}, mark: mark.Mark{KeyChanged: true}, kept: true},
 	} {
-		if got := c.result.explainKept(c.mark); (got != "") != c.kept {
-			t.Errorf("%s: got %q", name, got)
+		if c.result.clears(c.mark) == c.kept {
+			t.Errorf("%s: kept is not %v", name, c.kept)
 		}
 	}
 }
@@ -36,7 +36,7 @@ func TestExplainKept_AdvisesOnlyMissingFlags(t *testing.T) {
 		{}: "with --marked --repair to", {marked: true}: "with --repair to", {repair: true}: "with --marked to", {marked: true, repair: true}: "again to",
 	} {
 		r := Result{flags: given, situation: decide.Situation{Found: decide.Counts{decide.Omitted: 1}}}
-		if got := r.explainKept(mark.Mark{Key: mark.Key{Reason: mark.Target}}); !strings.Contains(got, "run the command "+want) {
+		if got := r.explainKept(mark.Mark{Key: mark.Key{Reason: mark.Target}}, r.flags); !strings.Contains(got, "run the command "+want) {
 			t.Errorf("%+v: got %q, want %q", given, got, want)
 		}
 	}
@@ -47,7 +47,7 @@ func TestExplainKept_MarkDuringRunWithUnverified(t *testing.T) {
 	m := mark.Mark{Key: mark.Key{Reason: mark.Values}, Serial: 1}
 	for verdict, found := range map[repair.Verdict]decide.Counts{repair.Equal: {}, repair.Unknown: {decide.Incomparable: 1}} {
 		r := Result{flags: runFlags{unverified: true, named: "cdcd verify c db.t"}, situation: decide.Situation{Found: found}}
-		if got := r.explainKept(m); !strings.HasSuffix(got, want) {
+		if got := r.explainKept(m, r.flags); !strings.HasSuffix(got, want) {
 			t.Errorf("%s: got %q, want the suffix %q", verdict, got, want)
 		}
 		if got := r.summarize([]mark.Mark{m}).Verdict; got != verdict {

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"cdcd/internal/health/humanize"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/repair"
@@ -52,7 +53,7 @@ func (v *verifier) repairTask(ctx context.Context, t task) (err error) {
 		return err
 	}
 	if err := queue.flush(ctx); err != nil {
-		return fmt.Errorf("table %s: %w", t.table, err)
+		return problem.Locatef("table %s: %w", t.table, err)
 	}
 	found := t.result.Counts.Total()
 	if err := v.runTask(ctx, t, nil); err != nil {

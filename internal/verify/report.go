@@ -146,8 +146,8 @@ func (r *Result) summarize(marks []mark.Mark) repair.Summary {
 	s.Absent, s.Retained = found.Sum(decide.Absent), found.Sum(decide.SetOf(decide.Retained, decide.Released, decide.Unattributed))
 	var kept string
 	for _, m := range marks {
-		if reason := r.explainKept(m); !strings.HasPrefix(reason, laterCause) {
-			kept = cmp.Or(kept, reason)
+		if !r.disproves(m) {
+			kept = cmp.Or(kept, r.explainKept(m, r.flags.forStatus()))
 		}
 	}
 	switch {

@@ -12,6 +12,7 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/internal/base/message"
 	"cdcd/internal/hide"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/repair"
 	"cdcd/internal/verify/rows"
@@ -191,7 +192,7 @@ func (v *verifier) runTask(ctx context.Context, t task, repairs *repairQueue) er
 			return nil
 		}
 		if _, local := errors.AsType[tableError](err); !local || ctx.Err() != nil {
-			return fmt.Errorf("table %s: %w", t.table, err)
+			return problem.Locatef("table %s: %w", t.table, err)
 		}
 		if attempt == maxAttempts || source.IsDenied(err) {
 			if v.Unattended != nil { // the scheduler retries it, and does not count the output as verified
@@ -235,7 +236,7 @@ func (v *verifier) connect(ctx context.Context) error {
 		}
 	}
 	if server.Address() != v.server.address {
-		return fmt.Errorf("the connector streams from %s, but its configuration resolves to %s here; run the command again on the connector's node", v.server.address, server.Address())
+		return problem.Kind{Advice: problem.Advise("run the command again on the connector's node")}.Errorf("the connector streams from %s, but its configuration resolves to %s here", v.server.address, server.Address())
 	}
 	v.db, err = rows.Open(ctx, server, source.ServerInfo{ServerID: v.server.id, Instance: v.server.instance}, v.Throttle)
 	return err

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cdcd/internal/mark"
+	"cdcd/internal/problem/frozen"
 	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/repair"
 	"cdcd/internal/verify/rows"
@@ -124,7 +125,7 @@ func (r *outputRun) decideRepair(ctx context.Context) (err error) {
 	if result.intended, err = r.hasExcludedSources(ctx); err != nil {
 		return err
 	} else if result.intended {
-		t.Refusal = cmp.Or(t.Refusal, mark.ExcludedSources)
+		t.Refusal = cmp.Or(t.Refusal, frozen.ExcludedSources)
 	}
 	for _, m := range r.checkpoint.marks[r.id()] { // the comparison itself cannot detect another connector in the topic
 		result.listedRefusal = cmp.Or(result.listedRefusal, m.Unverifiable)
@@ -140,7 +141,7 @@ func (r *outputRun) decideRepair(ctx context.Context) (err error) {
 	d := s.Decide()
 	result.Decision, result.Plan, result.Repairable = d, d.Plan, d.Plan.Keys()
 	if d.Action == decide.Refuse {
-		result.RepairRefused = result.advise(d.Reason, d.Remedy)
+		result.RepairRefused = result.advise(d.Reason, d.Remedy, result.flags)
 	} else if s.Unaddressable.Sum(d.Selected) > 0 {
 		result.RepairRefused = s.Unmappable
 	}

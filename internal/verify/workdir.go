@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"syscall"
 	"time"
+
+	"cdcd/internal/problem"
 )
 
 // Older checkpoints are discarded, because their results no longer describe the topic.
@@ -60,7 +62,7 @@ func ExpireCheckpoints(workDir string) {
 func lockWorkDir(parent, connector string, restart bool) (*os.File, error) {
 	path := workDirOf(parent, connector)
 	if err := os.MkdirAll(path, 0o700); err != nil {
-		return nil, fmt.Errorf("cannot create the work directory: %w; set --work-dir", err)
+		return nil, problem.Kind{Advice: problem.Advise("set --work-dir")}.Errorf("cannot create the work directory: %w", err)
 	}
 	return lockDir(path, restart)
 }
@@ -69,11 +71,11 @@ func lockWorkDir(parent, connector string, restart bool) (*os.File, error) {
 func lockDir(path string, restart bool) (*os.File, error) {
 	dir, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW, 0)
 	if err != nil {
-		return nil, fmt.Errorf("cannot open the work directory: %w; set --work-dir", err)
+		return nil, problem.Kind{Advice: problem.Advise("set --work-dir")}.Errorf("cannot open the work directory: %w", err)
 	}
 	err = syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
-		err = errors.New("another cdcd verify is using it; wait for that command, or set --work-dir")
+		err = problem.Kind{Advice: problem.Advise("wait for that command, or set --work-dir")}.New("another cdcd verify is using it")
 	}
 	if err == nil {
 		err = discardOldFiles(dir, restart)

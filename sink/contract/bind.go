@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
@@ -33,6 +34,15 @@ func (v *Violation) Error() string {
 		subject += ", field " + v.Field
 	}
 	return fmt.Sprintf("%s: %s; %s (%s)", subject, v.Message, v.Fix, v.Code)
+}
+
+// Problem implements [problem.Typed].
+func (v *Violation) Problem() problem.Kind {
+	detail := v.Message
+	if v.Field != "" {
+		detail = "field " + v.Field + ": " + detail
+	}
+	return problem.Kind{Subject: v.Topic, Detail: detail}
 }
 
 // SplitErrors returns the errors that err joins, at any depth. It returns nil if err is nil.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/sink/contract"
 	"cdcd/sink/printer/json"
@@ -71,7 +72,7 @@ func (enc *Encoder) planContracts(t *schema.Table, contracts []*contractPlan) (_
 	p.escapeJSON = isJSON && !slices.ContainsFunc(p.keyColumns, p.isDocument)
 	for _, c := range contracts {
 		if err := c.compile(enc); err != nil {
-			return nil, fmt.Errorf("contract %s: %w", c.Topic, err)
+			return nil, contractError(c.Topic, err)
 		}
 		p.escapeJSON = p.escapeJSON && !c.inspectsJSON
 	}
@@ -238,4 +239,9 @@ func (c *contractPlan) compile(enc *Encoder) (err error) {
 	}
 	c.tombstone.only, err = comp.compileForm(&transform.Record{Topic: c.Topic, Key: key, Headers: headers}, nil)
 	return err
+}
+
+// contractError attributes err to the contract of a topic.
+func contractError(topic string, err error) error {
+	return problem.Kind{Subject: topic, Detail: err.Error()}.Errorf("contract %s: %w", topic, err)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/sink/contract"
 	"cdcd/sink/format/internal/exact"
@@ -177,7 +178,7 @@ func invalidValueError(f *contract.Field, def *schema.Column) error {
 	if f.Optional { // a required field cannot become optional
 		fix = "; set null_if_invalid to publish null"
 	}
-	return rowerror.Mark(fmt.Errorf("the value is invalid for the %s field %s: %s%s", f.Type.Kind, f.Name, exact.DescribeInvalid(def, f.Type), fix))
+	return rowerror.Mark(problem.Errorf("contract.invalid-value", "the value is invalid for the %s field %s: %s%s", f.Type.Kind, f.Name, exact.DescribeInvalid(def, f.Type), fix))
 }
 
 // bindField returns the conversion from a column to a field. If needsStored is true, a mapper must

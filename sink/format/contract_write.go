@@ -83,7 +83,7 @@ func (w *writer) publishRows(contracts []*contractPlan, r *event.Rows, reader ev
 			}
 			w.contract = c
 			if err := w.publishChange(before, after); err != nil {
-				return fmt.Errorf("contract %s: %w", c.Topic, err)
+				return contractError(c.Topic, err)
 			}
 		}
 	}
@@ -302,7 +302,7 @@ func (enc *Encoder) ContractWrites(t *schema.Table, topic string) (func(op event
 			op, err = c.publishedOp(op, w.Row)
 		}
 		if err != nil {
-			return false, w.explainRowError(fmt.Errorf("contract %s: %w", topic, err))
+			return false, w.explainRowError(contractError(topic, err))
 		}
 		return op != 0, nil
 	}, nil

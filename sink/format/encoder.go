@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/sink/printer/json"
 	"cdcd/sink/printer/plain"
@@ -95,7 +96,7 @@ func (enc *Encoder) planTable(t *schema.Table, omitted kindSet) (Plan, error) {
 		p, err = enc.planContracts(t, contracts)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("table %s: %w", t.ID, err)
+		return nil, problem.Locatef("table %s: %w", t.ID, err)
 	}
 	return p, nil
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"cdcd/internal/problem"
 	"cdcd/sink/printer/json"
 	"cdcd/sink/printer/plain"
 	"cdcd/sink/shape"
@@ -85,10 +86,10 @@ func (enc *Encoder) initFormSets(sets []formSet, inputs []formInput, omitted kin
 		return err
 	}
 	if err := c.keys.compile(keys...); err != nil { // register the key schema first, as Kafka Connect does
-		return fmt.Errorf("key.converter: %w", err)
+		return problem.Locatef("key.converter: %w", err)
 	}
 	if err := c.values.compile(values...); err != nil {
-		return fmt.Errorf("value.converter: %w", err)
+		return problem.Locatef("value.converter: %w", err)
 	}
 	for _, i := range wanted {
 		in := inputs[i]
@@ -124,9 +125,9 @@ func (enc *Encoder) newCompiler(topic string) *compiler {
 func (c *compiler) checkTopic() error {
 	switch enc := c.encoder; {
 	case enc.deadLetters != nil && c.topic == enc.deadLetters.Name:
-		return fmt.Errorf("topic %s is also the dead letter topic; change cdcd.dead.letter.topic", c.topic)
+		return problem.Errorf("dead-letter.shared-topic", "topic %s is also the dead letter topic; change cdcd.dead.letter.topic", c.topic)
 	case !c.forContract && enc.isContractTopic(c.topic):
-		return fmt.Errorf("topic %s is also the topic of a contract; rename the contract's topic, or route these records to another one", c.topic)
+		return problem.Errorf("contract.shared-topic", "topic %s is also the topic of a contract; rename the contract's topic, or route these records to another one", c.topic)
 	}
 	return nil
 }

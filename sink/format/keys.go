@@ -1,18 +1,18 @@
 package format
 
 import (
-	"errors"
 	"slices"
 	"strings"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/sink/format/internal/exact"
 	"cdcd/sink/shape"
 )
 
 // ErrUnknownLabels means that different values of a key column may get the same record key.
-var ErrUnknownLabels = errors.New("cannot determine the ENUM or SET labels of a key column, because the server prints ? for four-byte characters")
+var ErrUnknownLabels = problem.New("table.key-labels", "cannot determine the ENUM or SET labels of a key column, because the server prints ? for four-byte characters")
 
 // mayBeKey reports whether column i may be part of the change topic's record key.
 func (enc *Encoder) mayBeKey(t *schema.Table, i int) bool {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/sink/shape"
 )
@@ -78,7 +79,7 @@ func checkRoutedTopic(name string, fromRow bool) error {
 	if !fromRow {
 		shown = fmt.Sprintf("%.*q", maxTopicLength+1, name)
 	}
-	return fmt.Errorf("invalid topic name %s: a name must have 1 to %d letters, digits, '.', '_' and '-'; change the transform that routes the record, or add a RegexRouter after it",
+	return problem.Errorf("transform.topic-name", "invalid topic name %s: a name must have 1 to %d letters, digits, '.', '_' and '-'; change the transform that routes the record, or add a RegexRouter after it",
 		shown, maxTopicLength)
 }
 

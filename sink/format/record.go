@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"cdcd/internal/problem"
 	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )
@@ -14,7 +15,7 @@ const maxData = math.MaxInt32
 
 var (
 	errTooLarge          = errors.New("the encoded rows of one event exceed 2 GiB; exclude or truncate the largest column")
-	errNegativePartition = rowerror.Mark(errors.New("a transform chose a negative partition; correct the field from which it reads the partition number"))
+	errNegativePartition = rowerror.Mark(problem.New("transform.partition", "a transform chose a negative partition; correct the field from which it reads the partition number"))
 )
 
 // formState holds a record template and a cache of its encoded output. The cache contains the

@@ -8,6 +8,7 @@ import (
 	kafkago "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"cdcd/internal/problem"
 	"cdcd/sink/target"
 )
 
@@ -45,11 +46,11 @@ func addFixHint(err error, id string) error {
 	code, _ := errors.AsType[kafkago.Error](err)
 	switch code {
 	case kafkago.TransactionalIDAuthorizationFailed:
-		return fmt.Errorf("%w: the principal needs the ACLs Write and Describe on transactional id %s%s", err, id, aclHint)
+		return problem.Errorf("kafka.acl", "%w: the principal needs the ACLs Write and Describe on transactional id %s%s", err, id, aclHint)
 	case kafkago.ClusterAuthorizationFailed:
-		return fmt.Errorf("%w: the principal needs the ACL Write on a topic or, before Kafka 3.0, the ACL IdempotentWrite on the cluster", err)
+		return problem.Errorf("kafka.acl", "%w: the principal needs the ACL Write on a topic or, before Kafka 3.0, the ACL IdempotentWrite on the cluster", err)
 	case kafkago.InvalidTransactionTimeout:
-		return fmt.Errorf("%w: transaction.timeout.ms exceeds the brokers' transaction.max.timeout.ms; lower the connector's producer.override.transaction.timeout.ms, or raise the broker limit", err)
+		return problem.Errorf("kafka.transaction-timeout", "%w: transaction.timeout.ms exceeds the brokers' transaction.max.timeout.ms; lower the connector's producer.override.transaction.timeout.ms, or raise the broker limit", err)
 	}
 	return err
 }
@@ -62,7 +63,7 @@ func partitionError(r *kmsg.ProduceResponseTopicPartition) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, kafkago.InvalidTimestamp):
-		return fmt.Errorf("%w%s: this machine's clock is ahead of Kafka's by more than the topic's message.timestamp.after.max.ms; correct the clock, and the records will be retried",
+		return problem.Errorf("kafka.clock", "%w%s: this machine's clock is ahead of Kafka's by more than the topic's message.timestamp.after.max.ms; correct the clock, and the records will be retried",
 			err, messageSuffix(r.ErrorMessage))
 	case errors.Is(err, kafkago.InvalidRecord):
 		reason := messageSuffix(r.ErrorMessage)
@@ -72,7 +73,7 @@ func partitionError(r *kmsg.ProduceResponseTopicPartition) error {
 		if reason != "" && !strings.Contains(reason, "without key") {
 			return fmt.Errorf("%w%s", err, reason)
 		}
-		return fmt.Errorf("%w%s: a topic with cleanup.policy=compact rejects records without a key; set message.key.columns for the table, or change the topic's cleanup.policy",
+		return problem.Errorf("kafka.keyless", "%w%s: a topic with cleanup.policy=compact rejects records without a key; set message.key.columns for the table, or change the topic's cleanup.policy",
 			err, reason)
 	}
 	return err

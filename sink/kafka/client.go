@@ -14,6 +14,8 @@ import (
 
 	kafkago "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/internal/problem"
 )
 
 // client sends requests to brokers, using kafka-go for connections and SASL. A connection
@@ -181,7 +183,7 @@ func (c *client) handleConnectionError(err error, sent bool) error {
 func (c *client) addConnectionHint(err error) error {
 	switch {
 	case errors.Is(err, io.EOF) && !c.answered.Load():
-		return fmt.Errorf("%w: the broker closed the connection without responding; check that security.protocol matches the listener's TLS and SASL settings", err)
+		return problem.Errorf("kafka.closed-connection", "%w: the broker closed the connection without responding; check that security.protocol matches the listener's TLS and SASL settings", err)
 	case isCertificateRejected(err):
 		return fmt.Errorf("%w: the broker requires a trusted client certificate; set ssl.keystore.location", err)
 	}

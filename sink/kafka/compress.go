@@ -40,7 +40,7 @@ func ParseCompression(name string) (Compression, error) {
 			return Compression(i), nil
 		}
 	}
-	return None, fmt.Errorf("sink: compression.type %q is not one of %v", name, compressionNames)
+	return None, failure().Errorf("sink: compression.type %q is not one of %v", name, compressionNames)
 }
 
 // String returns the codec's name in compression.type.
@@ -87,7 +87,7 @@ func newCompressor(c Compression) (*compressor, error) {
 		z.encoderSize, z.encoders.New = 1<<20, zstdEncoders(256<<10)
 		z.large = &compressor{codec: c, encoders: sync.Pool{New: zstdEncoders(4 << 20)}}
 	default:
-		return nil, fmt.Errorf("sink: unknown codec %s", c)
+		return nil, failure().Errorf("sink: unknown codec %s", c)
 	}
 	return z, nil
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -19,6 +18,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/sink/login"
 )
 
@@ -132,11 +132,11 @@ func (d TopicDefaults) compactsStream(topic, policy string) bool {
 	return strings.Contains(policy, "compact") && slices.Contains(d.Streams, topic)
 }
 
-var errCompactedStream = errors.New("a stream contract requires cleanup.policy=delete, because compaction would keep only the last event of each key")
+var errCompactedStream = problem.New("contract.compacted-stream", "a stream contract requires cleanup.policy=delete, because compaction would keep only the last event of each key")
 
 const defaultGroup = "default"
 
-var errTopicGroup = errors.New("cannot evaluate topic creation group")
+var errTopicGroup = problem.New("config.topic-group", "cannot evaluate topic creation group")
 
 // maxPartitions returns the largest configured partition count, and at least 1.
 func (d TopicDefaults) maxPartitions() int {
@@ -181,12 +181,12 @@ func (s SASL) NewMechanism() (sasl.Mechanism, error) {
 			return mskIAM(s.AWS), nil
 		}
 	}
-	return nil, errors.New("sink: the SASL mechanism is not one of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM, GSSAPI")
+	return nil, failure().New("sink: the SASL mechanism is not one of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, AWS_MSK_IAM, GSSAPI")
 }
 
 func (c Config) withDefaults() (Config, error) {
 	if len(c.Brokers) == 0 {
-		return c, errors.New("sink: no Kafka brokers configured")
+		return c, failure().New("sink: no Kafka brokers configured")
 	}
 	if _, err := newCompressor(c.Compression); err != nil {
 		return c, err

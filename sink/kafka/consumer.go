@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cdcd/internal/base/deadline"
+	"cdcd/internal/problem"
 	"cdcd/retry"
 )
 
@@ -23,7 +24,8 @@ import (
 const maxScannedBatch = math.MaxInt32
 
 var (
-	errRecreated  = errors.New("the topic was recreated while it was read; run the command again")
+	errRecreated = problem.Kind{Advice: problem.Advise("run the command again")}.
+			New("the topic was recreated while it was read")
 	errIncomplete = errors.New("the broker's response is incomplete")
 )
 

@@ -103,7 +103,7 @@ func (k *Kafka) handleControlError(op string, err error) error {
 	err = addFixHint(err, "")
 	k.reportFailure(Failure{Op: op, Broker: anyBroker, Partition: -1, Class: class, Err: err})
 	if class == Fatal {
-		k.fail(fmt.Errorf("sink: %s: %w", op, err))
+		k.fail(failure().Errorf("sink: %s: %w", op, err))
 	}
 	return err
 }
@@ -183,7 +183,7 @@ func (k *Kafka) recreateTopics(ctx context.Context, resp *kmsg.MetadataResponse)
 			continue                    // applyLeaders returns an error, which causes a retry
 		}
 		if k.batcher != nil {
-			return k.batcher.failDeletedTopic(*m.Topic, fmt.Errorf("sink: topic %s: %w", *m.Topic, errTopicDeleted))
+			return k.batcher.failDeletedTopic(*m.Topic, failure().Errorf("sink: topic %s: %w", *m.Topic, errTopicDeleted))
 		}
 		errs = append(errs, k.createDataTopic(ctx, resp.ControllerID, *m.Topic))
 	}

@@ -6,17 +6,24 @@ import (
 
 	kafkago "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"cdcd/internal/problem"
 )
+
+// failure is the kind of the sink's errors that have no remedy of their own.
+func failure() problem.Kind {
+	return problem.Kind{Code: "kafka.unreachable", Generic: true, Link: problem.TargetLink}
+}
 
 // Errors that originate in the sink and not in a broker.
 var (
 	// ErrClosed is returned by calls on a closed sink.
 	ErrClosed = errors.New("sink: closed")
 	// ErrNoTopic means that a topic does not exist and topic creation is disabled.
-	ErrNoTopic = errors.New("topic does not exist and topic.creation is off: create it, or allow its creation")
+	ErrNoTopic = problem.New("kafka.no-topic", "topic does not exist and topic.creation is off: create it, or allow its creation")
 	// ErrDeliveryTimeout means that Kafka did not acknowledge a record within
 	// Config.DeliveryTimeout.
-	ErrDeliveryTimeout = errors.New("delivery timed out")
+	ErrDeliveryTimeout = problem.New("kafka.delivery-timeout", "delivery timed out")
 )
 
 // ResolveError means that the sink does not know whether its last Kafka transaction committed,
@@ -29,6 +36,15 @@ type ResolveError struct {
 
 func (e *ResolveError) Error() string {
 	return fmt.Sprintf("sink: the connector must restart to determine the outcome of its Kafka transaction after %s: %v", e.Op, e.Err)
+}
+
+// Problem implements [problem.Typed].
+func (e *ResolveError) Problem() problem.Kind {
+	k := problem.Kind{Code: "kafka.unknown-outcome", Retry: problem.Always, Class: problem.Takeover}
+	if cause := problem.Of(e.Err); cause.Code != "" && !cause.Generic {
+		k.Code = cause.Code
+	}
+	return k
 }
 
 func (e *ResolveError) Unwrap() error { return e.Err }
@@ -46,6 +62,18 @@ type ProduceError struct {
 
 func (e *ProduceError) Error() string {
 	return fmt.Sprintf("sink: write to %s-%d: %s%v", e.Topic, e.Partition, e.Class.messagePrefix(), e.Err)
+}
+
+// Problem implements [problem.Typed].
+func (e *ProduceError) Problem() problem.Kind {
+	k := failure()
+	k.Retry, k.Class = problem.Never, problem.Sink
+	if _, ok := e.Retry(); ok {
+		k.Retry = problem.Always
+	} else if problem.OfLibrary(e.Err).Retry == problem.AfterFirstStart { // a broker's certificate is being replaced
+		k.Retry = problem.AfterFirstStart
+	}
+	return k
 }
 
 func (e *ProduceError) Unwrap() error { return e.Err }
@@ -70,7 +98,7 @@ const aclHint = "; docs/guides/production.md#kafka-acls lists all Kafka ACLs tha
 // errors unchanged.
 func annotateMissingACL(err error, operation, topic string) error {
 	if errors.Is(err, kafkago.TopicAuthorizationFailed) {
-		return fmt.Errorf("%w: the principal needs the ACL %s on topic %s%s", err, operation, topic, aclHint)
+		return problem.Errorf("kafka.acl", "%w: the principal needs the ACL %s on topic %s%s", err, operation, topic, aclHint)
 	}
 	return err
 }

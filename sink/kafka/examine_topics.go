@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"cdcd/internal/base/message"
+	"cdcd/internal/problem"
 	"cdcd/sink/target"
 )
 
@@ -138,8 +139,8 @@ func (c *checker) checkStateTopic(ctx context.Context) error {
 	switch n := len(m.Partitions); {
 	case n > 1 && last != nil:
 		c.addFatal("", "invalid state topic: %s has %d partitions instead of one; "+
-			"if cdcd offsets show prints a position in raft, stop the connector, delete the topic, run %s",
-			name, n, resetAdvice(c.cfg.Connector, "last"))
+			"if cdcd offsets show prints a position in raft, stop the connector, delete the topic, run %s, resume the connector, then run %s",
+			name, n, problem.ResetOffsets("last").For(c.cfg.Connector), problem.Repair().For(c.cfg.Connector))
 		return nil
 	case n > 1:
 		c.addFatal(c.fix.commandLine("kafka-topics", "--delete", "--topic", name), "invalid state topic: %s has %d partitions instead of one, and contains no binlog position", name, n)

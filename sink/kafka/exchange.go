@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"sync"
 	"time"
@@ -138,7 +137,7 @@ func (x *exchange) read(r io.Reader) error {
 	}
 	n := binary.BigEndian.Uint32(size[:])
 	if n < 4 || n > max(maxResponse, x.limit) {
-		return fmt.Errorf("sink: invalid response size %d from broker %d", n, x.broker)
+		return failure().Errorf("sink: invalid response size %d from broker %d", n, x.broker)
 	}
 	body := make([]byte, n)
 	if _, err := io.ReadFull(r, body); err != nil {
@@ -151,7 +150,7 @@ func (x *exchange) read(r io.Reader) error {
 // APIs; KIP-482) and the body.
 func (x *exchange) decode(body []byte) error {
 	if got := int32(binary.BigEndian.Uint32(body)); got != x.correlation {
-		return fmt.Errorf("sink: response with correlation ID %d from broker %d, want %d", got, x.broker, x.correlation)
+		return failure().Errorf("sink: response with correlation ID %d from broker %d, want %d", got, x.broker, x.correlation)
 	}
 	body = body[4:]
 	if x.response.IsFlexible() && x.key != int16(protocol.ApiVersions) {
@@ -161,7 +160,7 @@ func (x *exchange) decode(body []byte) error {
 		}
 	}
 	if err := x.response.ReadFrom(body); err != nil {
-		return fmt.Errorf("sink: response to %s from broker %d: %w", x.ApiKey(), x.broker, err)
+		return failure().Errorf("sink: response to %s from broker %d: %w", x.ApiKey(), x.broker, err)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"cdcd/internal/problem"
 	"cdcd/keystore"
 )
 
@@ -56,7 +57,7 @@ func (k *propertyParser) parse() (Config, error) {
 		if set, ok := properties[name]; ok {
 			set(k, k.props[name])
 		} else if !slices.Contains(ignoredProperties, name) {
-			k.addError(name, " is an unknown property")
+			k.rejectName(name, " is an unknown property")
 		}
 	}
 	k.applySecurityProtocol()
@@ -73,7 +74,12 @@ type propertyParser struct {
 }
 
 func (k *propertyParser) addError(name, format string, args ...any) {
-	k.errs = append(k.errs, fmt.Errorf("%s%s"+format, append([]any{k.prefix, name}, args...)...))
+	k.errs = append(k.errs, problem.Kind{Subject: k.prefix + name}.Errorf("%s%s"+format, append([]any{k.prefix, name}, args...)...))
+}
+
+// rejectName is like addError, for an error that no other value of the property could fix.
+func (k *propertyParser) rejectName(name, format string, args ...any) {
+	k.addError(name, "%w", problem.Errorf("config.property-name", format, args...))
 }
 
 func (k *propertyParser) trimmed(name string) string { return strings.TrimSpace(k.props[name]) }

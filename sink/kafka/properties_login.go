@@ -145,7 +145,7 @@ func (k *propertyParser) parseAWS() {
 		case name == "awsMskRegionProvider":
 			k.addError(jaasConfig, ": %s is not supported; set AWS_REGION instead", name)
 		case !known:
-			k.addError(jaasConfig, ": unknown option %s", name)
+			k.rejectName(jaasConfig, ": unknown option %s", name)
 		case strings.HasPrefix(name, "awsRole") && given["awsRoleArn"] == "":
 			k.addError(jaasConfig, ": %s needs a role in awsRoleArn", name)
 		case field != nil:

@@ -2,10 +2,11 @@ package kafka
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"syscall"
+
+	"cdcd/internal/problem"
 )
 
 const (
@@ -62,6 +63,6 @@ func (s *sender) adjustRequestLimit(r *produceRequest) error {
 	if s.disconnects%maxDisconnects == 0 {
 		s.lowerLimit(r.size)
 	}
-	return fmt.Errorf("%w, on a request of %d bytes (partitions: %d); if the broker's limit is smaller, lower producer.override.max.request.size and producer.override.batch.size",
+	return problem.Errorf("kafka.request-size", "%w, on a request of %d bytes (partitions: %d); if the broker's limit is smaller, lower producer.override.max.request.size and producer.override.batch.size",
 		err, r.size, len(r.writes))
 }

@@ -13,6 +13,7 @@ import (
 	kafkago "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"cdcd/internal/problem"
 	"cdcd/retry"
 	"cdcd/sink/target"
 )
@@ -33,7 +34,7 @@ const (
 
 // errOpenTransaction means that another producer has an open transaction in the state topic. A
 // read_committed fetch stops there, so it could miss the latest position.
-var errOpenTransaction = errors.New("another producer has an open transaction in the state topic; do not abort it. " +
+var errOpenTransaction = problem.New("kafka.open-transaction", "another producer has an open transaction in the state topic; do not abort it. "+
 	"If it never times out, delete that topic and rewind the connector, following docs/guides/runbook.md#end-a-hanging-transaction")
 
 // partitionReader reads one partition from its leader.
@@ -166,19 +167,19 @@ func (l *partitionReader) read(ctx context.Context, from, to int64, f func(recor
 		}
 		next, err := readBatches(part.RecordBatches, part.AbortedTransactions, from, to, f)
 		if err != nil {
-			return fmt.Errorf("sink: topic %s: %w", l.topic, err)
+			return failure().Errorf("sink: topic %s: %w", l.topic, err)
 		}
 		if next > from {
 			from, emptyFetches = next, 0
 		} else if emptyFetches++; emptyFetches > 3 {
-			return fmt.Errorf("sink: topic %s: the broker repeatedly returned no records at offset %d, before the end offset %d: %w", l.topic, from, to, kafkago.NetworkException)
+			return failure().Errorf("sink: topic %s: the broker repeatedly returned no records at offset %d, before the end offset %d: %w", l.topic, from, to, kafkago.NetworkException)
 		}
 	}
 	return nil
 }
 
 // errEmptyFetch reports a Fetch response without the requested partition.
-var errEmptyFetch = fmt.Errorf("the broker returned an empty response, as it does if the client exceeds its quota: %w", kafkago.NetworkException)
+var errEmptyFetch = problem.Errorf("kafka.empty-response", "the broker returned an empty response, as it does if the client exceeds its quota: %w", kafkago.NetworkException)
 
 // fetchWithinQuota repeats a throttled fetch with smaller sizes. An error would restart the whole read,
 // which would never finish if the topic exceeds one window of the quota.

@@ -13,7 +13,7 @@ import (
 	"github.com/klauspost/compress/s2"
 
 	"cdcd/event"
-	"cdcd/internal/base/message"
+	"cdcd/internal/problem"
 	"cdcd/sink/target"
 )
 
@@ -74,7 +74,7 @@ func parseState(value []byte) (target.StateRecord, error) {
 		return r, fmt.Errorf("state record: %w", err)
 	}
 	if got := checksum(e.Data); got != e.CRC {
-		return r, fmt.Errorf("state record: checksum is %s and should be %s: another program wrote or modified the record", got, e.CRC)
+		return r, problem.Errorf("state.corrupt", "state record: checksum is %s and should be %s: another program wrote or modified the record", got, e.CRC)
 	}
 	var format struct {
 		V int `json:"v"`
@@ -113,7 +113,7 @@ func parseTable(key string, value []byte) (target.TableRecord, error) {
 		return t, fmt.Errorf("decompress table definition %s in the state topic: %w", key, err)
 	}
 	if checksum(t.Data) != sum {
-		return t, fmt.Errorf("table definition %s in the state topic: unexpected checksum %s: another program wrote or modified the record", key, checksum(t.Data))
+		return t, problem.Errorf("state.corrupt", "table definition %s in the state topic: unexpected checksum %s: another program wrote or modified the record", key, checksum(t.Data))
 	}
 	return t, nil
 }
@@ -132,10 +132,10 @@ func decompressValue(packed []byte, limit int) ([]byte, error) {
 var (
 	// ErrForeignState means that the last state record was written by another cdcd cluster or
 	// in another Kafka cluster.
-	ErrForeignState = errors.New("sink: the state topic belongs to another cluster")
+	ErrForeignState = problem.New("state.foreign", "sink: the state topic belongs to another cluster")
 	// ErrStateTopic means that the state topic is misconfigured, was deleted or cannot be
 	// created.
-	ErrStateTopic = target.Permanent(errors.New("sink: invalid state topic"))
+	ErrStateTopic = target.Permanent(problem.New("state.invalid-topic", "sink: invalid state topic"))
 )
 
 // checkOrigin returns ErrForeignState if r was written by a different cdcd cluster, or was
@@ -143,18 +143,14 @@ var (
 func checkOrigin(r target.StateRecord, c TxnConfig, kafkaID string) error {
 	switch {
 	case r.Cluster != c.Cluster:
-		return fmt.Errorf("%w: %s was written by cluster.name %q, but this node's cluster.name is %q; "+
-			"rename this connector or, if %q no longer exists, stop the connector, adopt the topic's position with %s",
-			ErrForeignState, target.StateTopic(c.Connector), r.Cluster, c.Cluster, r.Cluster, resetAdvice(c.Connector, "kafka"))
+		advice := problem.Advise("rename this connector or, if that cluster no longer exists, adopt the topic's position with %s, then run %s",
+			problem.ResetOffsets("kafka"), problem.Repair())
+		return problem.Explain(problem.Kind{Advice: advice}.Errorf("%w: %s was written by cluster.name %q, but this node's cluster.name is %q",
+			ErrForeignState, target.StateTopic(c.Connector), r.Cluster, c.Cluster), c.Connector)
 	case r.Kafka != kafkaID:
-		return fmt.Errorf("%w: %s was written in Kafka cluster %s, but is now in Kafka cluster %s, whose topics may lack the latest changes. "+
-			"Stop the connector, rewind to a time before the first change that may be missing with %s",
-			ErrForeignState, target.StateTopic(c.Connector), r.Kafka, kafkaID, resetAdvice(c.Connector, "TIME"))
+		advice := problem.Advise("Rewind to a time before the first change that may be missing with %s, then run %s", problem.ResetOffsets("TIME"), problem.Repair())
+		return problem.Explain(problem.Kind{Advice: advice}.Errorf("%w: %s was written in Kafka cluster %s, but is now in Kafka cluster %s, whose topics may lack the latest changes",
+			ErrForeignState, target.StateTopic(c.Connector), r.Kafka, kafkaID), c.Connector)
 	}
 	return nil
-}
-
-// resetAdvice returns the commands that reset a connector's position and repair its topics.
-func resetAdvice(connector, to string) string {
-	return target.ResetCommand(connector, to) + ", resume the connector, then run cdcd verify " + message.ShellWord(connector) + " --repair"
 }

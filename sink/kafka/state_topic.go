@@ -9,6 +9,8 @@ import (
 	kafkago "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
+
+	"cdcd/internal/problem"
 )
 
 // openStateTopic finds or creates the topic that stores the connector's binlog position. It
@@ -202,9 +204,9 @@ func (g *txnBatcher) failDeletedTopic(topic string, err error) error {
 	if topic != g.stateTopic {
 		err = &ResolveError{Op: "metadata", Err: err}
 	} else {
-		err = fmt.Errorf("%w: %s was deleted while in use, so Kafka no longer has the connector's binlog position. "+
-			"Stop the connector, restore the node's copy of the position with %s",
-			ErrStateTopic, g.stateTopic, resetAdvice(g.connector, "last"))
+		advice := problem.Advise("Restore the node's copy of the position with %s, then run %s", problem.ResetOffsets("last"), problem.Repair())
+		err = problem.Kind{Code: "state.deleted", Advice: advice}.
+			Errorf("%w: %s was deleted while in use, so Kafka no longer has the connector's binlog position", ErrStateTopic, g.stateTopic)
 	}
 	g.k.fail(err)
 	return err

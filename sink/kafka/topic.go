@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
 
+	"cdcd/internal/problem"
 	"cdcd/retry"
 	"cdcd/sink/format"
 )
@@ -90,7 +91,7 @@ func (k *Kafka) lookupTopic(ctx context.Context, name string) (*topic, error) {
 			err = kafkago.LeaderNotAvailable
 		}
 		if k.reportLookupError(name, err) == Fatal {
-			return nil, fmt.Errorf("sink: topic %s: %w", name, err)
+			return nil, failure().Errorf("sink: topic %s: %w", name, err)
 		}
 		_ = retry.Sleep(ctx, retryDelay(min(n, 4))) // keep the delay short: a new topic appears quickly
 	}
@@ -140,7 +141,7 @@ func (d *missingTimer) reset() { d.since = time.Time{} }
 // errTopicDeleted means that a topic in use was deleted. Its written records are lost and its
 // queued batches are no longer valid, so the connector must resume from the last committed
 // position.
-var errTopicDeleted = errors.New("the topic was deleted while in use")
+var errTopicDeleted = problem.New("kafka.topic-deleted", "the topic was deleted while in use")
 
 // applyMetadata updates t's ID and partitions. It fails if the topic was recreated, which shows
 // as a new topic ID or fewer partitions. If the ID is known to be unchanged, fewer partitions
@@ -151,11 +152,11 @@ func (t *topic) applyMetadata(m *kmsg.MetadataResponseTopic) error {
 	case len(m.Partitions) == 0:
 		return kafkago.LeaderNotAvailable
 	case t.id != none && m.TopicID != none && t.id != m.TopicID:
-		return fmt.Errorf("sink: topic %s: %w, and a new topic has its name", t.name, errTopicDeleted)
+		return failure().Errorf("sink: topic %s: %w, and a new topic has its name", t.name, errTopicDeleted)
 	case len(m.Partitions) < len(t.partitions) && (t.id != none && t.id == m.TopicID || !t.missing.confirmMissing(time.Now())):
 		return kafkago.LeaderNotAvailable
 	case len(m.Partitions) < len(t.partitions):
-		return fmt.Errorf("sink: topic %s was recreated with a partition count of %d, down from %d: %w; restart the connector to resume from the last committed position",
+		return failure().Errorf("sink: topic %s was recreated with a partition count of %d, down from %d: %w; restart the connector to resume from the last committed position",
 			t.name, len(m.Partitions), len(t.partitions), errTopicDeleted)
 	}
 	t.id = m.TopicID

@@ -3,7 +3,6 @@ package kafka
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 )
@@ -60,7 +60,7 @@ func (c TxnConfig) withDefaults() (TxnConfig, error) {
 		return c, err
 	}
 	if c.Cluster == "" || c.Connector == "" {
-		return c, errors.New("sink: exactly-once delivery requires cluster.name and a connector name")
+		return c, failure().New("sink: exactly-once delivery requires cluster.name and a connector name")
 	}
 	setDefault(&c.Timeout, time.Minute)
 	setDefault(&c.Age, 200*time.Millisecond)
@@ -72,19 +72,19 @@ func (c TxnConfig) withDefaults() (TxnConfig, error) {
 // Errors of a transactional sink.
 var (
 	// ErrTooOld means that the brokers do not support exactly-once delivery.
-	ErrTooOld = errors.New("sink: the brokers do not advertise the features required for exactly-once delivery (Kafka 3.6 or later)")
+	ErrTooOld = problem.New("kafka.too-old", "sink: the brokers do not advertise the features required for exactly-once delivery (Kafka 3.6 or later)")
 	// ErrOversize means that a source transaction cannot be written within the Kafka
 	// transaction timeout.
-	ErrOversize = errors.New("sink: a source transaction exceeds the Kafka transaction timeout; " +
+	ErrOversize = problem.New("kafka.oversize", "sink: a source transaction exceeds the Kafka transaction timeout; "+
 		"raise producer.override.transaction.timeout.ms and, if necessary, the brokers' transaction.max.timeout.ms, or set cdcd.transaction.oversize=split to publish it in parts")
-	errPaused = errors.New("the rest of the source transaction did not arrive within the Kafka transaction timeout; " +
+	errPaused = problem.New("kafka.paused-transaction", "the rest of the source transaction did not arrive within the Kafka transaction timeout; "+
 		"if this repeats, raise producer.override.transaction.timeout.ms")
-	errThrottled = errors.New("the Kafka transaction timed out while a quota throttled the producer; if this repeats, raise the client's Kafka quota or set cdcd.transaction.oversize=split")
+	errThrottled = problem.New("kafka.throttled-transaction", "the Kafka transaction timed out while a quota throttled the producer; if this repeats, raise the client's Kafka quota or set cdcd.transaction.oversize=split")
 	// ErrAborted is returned by calls after Abort.
 	ErrAborted = errors.New("sink: aborted by the caller, so it accepts no more records")
 	// ErrUnfinished is returned by Flush if the records to flush share a Kafka transaction with
 	// an incomplete source transaction.
-	ErrUnfinished = errors.New("sink: cannot commit a Kafka transaction that contains an incomplete source transaction")
+	ErrUnfinished = problem.New("kafka.unfinished", "sink: cannot commit a Kafka transaction that contains an incomplete source transaction")
 )
 
 // Transactional writes records and their binlog position in the same Kafka transaction, so that
@@ -127,7 +127,7 @@ func OpenTransactional(ctx context.Context, c TxnConfig) (*Transactional, error)
 	if err := t.connect(ctx); err != nil {
 		t.k.stop(err)
 		cl.close()
-		return nil, fmt.Errorf("sink: connect to Kafka at %s: %w", brokerList(c.Brokers), markRetryable(err))
+		return nil, failure().Errorf("sink: connect to Kafka at %s: %w", brokerList(c.Brokers), markRetryable(err))
 	}
 	t.k.spawn(t.k.controlLoop)
 	return t, nil

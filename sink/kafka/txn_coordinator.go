@@ -8,6 +8,9 @@ import (
 
 	kafkago "github.com/segmentio/kafka-go"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cdcd/internal/problem"
+	"cdcd/sink/target"
 )
 
 // TxnError reports that Kafka rejected a request from a transactional sink.
@@ -19,6 +22,15 @@ type TxnError struct {
 
 func (e *TxnError) Error() string {
 	return fmt.Sprintf("sink: %s request for transactional id %s: %v", e.Op, e.ID, e.Err)
+}
+
+// Problem implements [problem.Typed].
+func (e *TxnError) Problem() problem.Kind {
+	k := failure()
+	if _, classified := errors.AsType[target.Error](e.Err); !classified && Refused(e.Err) {
+		k.Retry, k.Class = problem.Always, problem.Sink
+	}
+	return k
 }
 
 func (e *TxnError) Unwrap() error { return e.Err }
@@ -96,7 +108,7 @@ func (c *coordinatorCache) annotateUnavailable(err error, now time.Time) error {
 	if now.Sub(c.unavailable) < coordinatorHintDelay {
 		return err
 	}
-	return fmt.Errorf("%w: Kafka cannot create or load the topic __transaction_state; check that the broker count is at least transaction.state.log.replication.factor (default 3), and see the broker log for the cause", err)
+	return problem.Errorf("kafka.coordinator", "%w: Kafka cannot create or load the topic __transaction_state; check that the broker count is at least transaction.state.log.replication.factor (default 3), and see the broker log for the cause", err)
 }
 
 // initProducer sends one InitProducerID request for the transactional ID. Kafka then aborts the

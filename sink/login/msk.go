@@ -13,6 +13,7 @@ import (
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
 	"cdcd/internal/cloud/awsauth"
+	"cdcd/internal/problem"
 )
 
 // SignLogin returns the AWS_MSK_IAM login message for a broker's host name.
@@ -45,7 +46,7 @@ func (a *AWS) SignLogin(ctx context.Context, host string) ([]byte, error) {
 func (a *AWS) brokerRegion(ctx context.Context, host string) (string, error) {
 	region, err := awsauth.HostRegion(ctx, host, a.Profile)
 	if err == nil && region == "" {
-		err = fmt.Errorf("cannot determine the AWS region of broker %s; set AWS_REGION", host)
+		err = problem.Errorf("aws.region", "cannot determine the AWS region of broker %s; set AWS_REGION", host)
 	}
 	return region, err
 }

@@ -16,12 +16,13 @@ import (
 	"sync"
 	"time"
 
+	"cdcd/internal/problem"
 	"cdcd/textfile"
 )
 
 // ErrRefused means that the identity provider rejected the client. Retrying does not help until
 // the configuration is fixed.
-var ErrRefused = errors.New("the identity provider rejected the login")
+var ErrRefused = problem.New("oauth.refused", "the identity provider rejected the login")
 
 // OAuth provides tokens for Kafka's OAUTHBEARER, Pulsar and schema registries.
 // It is safe for concurrent use.

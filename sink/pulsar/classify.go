@@ -11,10 +11,11 @@ import (
 
 	"github.com/apache/pulsar-client-go/pulsar"
 
+	"cdcd/internal/problem"
 	"cdcd/sink/target"
 )
 
-var errCredentials = errors.New("cannot load the Pulsar credentials")
+var errCredentials = problem.New("pulsar.credentials", "cannot load the Pulsar credentials")
 
 // remedy is the response to an error. As with Kafka, a missing permission or topic is retried,
 // so that the connector resumes as soon as an operator has fixed it.

@@ -2,13 +2,14 @@ package pulsar
 
 import (
 	"encoding/binary"
-	"errors"
 	"io"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"cdcd/internal/problem"
 )
 
-var errProtocol = errors.New("the response is not in Pulsar's binary protocol")
+var errProtocol = problem.New("pulsar.protocol", "the response is not in Pulsar's binary protocol")
 
 // protoMessage is an encoded Protocol Buffers message. The library does not export its types.
 type protoMessage []byte

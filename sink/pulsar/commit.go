@@ -6,14 +6,16 @@ import (
 	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
+
+	"cdcd/internal/problem"
 )
 
 // timeoutChecks is the number of checks for progress within Config.timeout.
 const timeoutChecks = 10
 
 var (
-	errDropped = errors.New("broker deduplication dropped a new message")
-	errTimeout = errors.New("timed out waiting for an acknowledgement")
+	errDropped = problem.New("pulsar.dropped", "broker deduplication dropped a new message")
+	errTimeout = problem.New("pulsar.timeout", "timed out waiting for an acknowledgement")
 )
 
 // acknowledge is the library's callback. It runs on a connection's goroutine, and must not block.

@@ -2,8 +2,9 @@ package pulsar
 
 import (
 	"context"
-	"errors"
 	"strings"
+
+	"cdcd/internal/problem"
 )
 
 const maxRedirects = 20
@@ -54,5 +55,5 @@ func dialTopic(ctx context.Context, cfg Config, tokens *tokenSource, topic strin
 			cfg.addresses, cfg.proxyTarget = service, to.broker
 		}
 	}
-	return nil, errors.New("the topic lookup was redirected too often")
+	return nil, problem.New("pulsar.disconnected", "the topic lookup was redirected too often")
 }

@@ -2,7 +2,6 @@ package pulsar
 
 import (
 	"cmp"
-	"errors"
 	"math"
 	"strings"
 	"sync/atomic"
@@ -11,6 +10,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/apache/pulsar-client-go/pulsar/backoff"
 
+	"cdcd/internal/problem"
 	"cdcd/retry"
 )
 
@@ -27,7 +27,7 @@ const (
 
 const fixPreviousSession = "stop the connector's previous node, or wait until the broker drops it, within twice its keepAliveIntervalSeconds"
 
-var errDisconnected = errors.New("the producer was disconnected")
+var errDisconnected = problem.New("pulsar.disconnected", "the producer was disconnected")
 
 // partition is a partition of a topic, or a whole unpartitioned topic.
 type partition struct {

@@ -16,6 +16,8 @@ import (
 	"unicode"
 
 	"github.com/apache/pulsar-client-go/pulsar"
+
+	"cdcd/internal/problem"
 )
 
 // PropertyError is a problem with one property. It never contains a secret.
@@ -26,6 +28,9 @@ type PropertyError struct {
 
 func (e *PropertyError) Error() string { return e.Name + ": " + e.Err.Error() }
 func (e *PropertyError) Unwrap() error { return e.Err }
+
+// Problem implements [problem.Typed].
+func (e *PropertyError) Problem() problem.Kind { return problem.Kind{Subject: e.Name} }
 
 // ParseProperties parses the settings that Debezium Server accepts below debezium.sink.pulsar.
 // It reads no files, and treats an empty value as unset. The error joins a [*PropertyError] for
@@ -65,10 +70,10 @@ func (p *parser) add(spelling, value string) {
 	name, known := canonicalName(spelling)
 	switch {
 	case !known:
-		p.failf(spelling, "unknown property%s", suggestName(spelling))
+		p.failf(spelling, "%w", problem.Errorf("config.property-name", "unknown property%s", suggestName(spelling)))
 		return
 	case p.spellings[name] != "":
-		p.failf(name, "is also set as %s%s; remove one of them", p.prefix, spelling)
+		p.failf(name, "%w", problem.Errorf("config.property-name", "is also set as %s%s; remove one of them", p.prefix, spelling))
 		return
 	}
 	p.spellings[name] = spelling

@@ -2,13 +2,14 @@ package pulsar
 
 import (
 	"context"
-	"errors"
 	"math"
 	"strconv"
 	"strings"
+
+	"cdcd/internal/problem"
 )
 
-var errScanGap = errors.New("the broker deleted messages during read-back")
+var errScanGap = problem.New("pulsar.duplicates", "the broker deleted messages during read-back")
 
 // readBack collects the changes that earlier sessions published to p after the resumed position.
 // The session must hold p's exclusive producer, so that the end of the partition is fixed.

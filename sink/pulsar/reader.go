@@ -3,13 +3,14 @@ package pulsar
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"regexp"
 	"time"
+
+	"cdcd/internal/problem"
 )
 
-var errReaderClosed = errors.New("the broker closed the reader")
+var errReaderClosed = problem.New("pulsar.disconnected", "the broker closed the reader")
 
 // reader reads the entries of one partition, and holds one at a time.
 //

@@ -13,6 +13,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/base/panics"
+	"cdcd/internal/problem"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
 )
@@ -24,7 +25,7 @@ const closeTimeout = 2 * time.Second
 // productPrefix begins every producer name.
 const productPrefix = "cdcd-"
 
-var errClosed = errors.New("pulsar: the sink is closed")
+var errClosed = problem.New("pulsar.closed", "pulsar: the sink is closed")
 
 // sink is one session's connection to Pulsar.
 type sink struct {

@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+
+	"cdcd/internal/problem"
 )
 
 // UnavailableError reports that a registry is unavailable.
@@ -22,6 +24,11 @@ type UnavailableError struct {
 // Error returns the subject and the reason.
 func (e *UnavailableError) Error() string {
 	return fmt.Sprintf("the schema registry of %s is unavailable for subject %s: %v", e.Name, e.Schema.Subject, e.Err)
+}
+
+// Problem implements [problem.Typed].
+func (*UnavailableError) Problem() problem.Kind {
+	return problem.Kind{Code: "registry.unavailable", Generic: true, Retry: problem.Always, Class: problem.Registry}
 }
 
 // Unwrap returns the last attempt's error.
@@ -37,10 +44,11 @@ type RefusedError struct {
 	// check failed.
 	Breaks []Incompatibility
 
-	hint          string // advice for the registry's error code; overrides statusHints
-	loginRejected bool   // the registry or the identity provider rejected the credentials
-	unavailable   bool   // the registry is read-only, a gateway has responded in its place, or the AWS region is unknown
-	violatesRule  bool   // Apicurio rejected the schema, with status 409 or, in later releases, 400
+	code          problem.Code // overrides the default
+	hint          string       // advice for the registry's error code; overrides statusHints
+	loginRejected bool         // the registry or the identity provider rejected the credentials
+	unavailable   bool         // the registry is read-only, a gateway has responded in its place, or the AWS region is unknown
+	violatesRule  bool         // Apicurio rejected the schema, with status 409 or, in later releases, 400
 }
 
 // IsTemporary reports whether the same request may succeed later, provided that the configuration is
@@ -60,6 +68,15 @@ func (e *RefusedError) Error() string {
 		reason += "; " + hint
 	}
 	return fmt.Sprintf("cannot get a schema id for subject %s from the schema registry of %s: %s", e.Subject, e.Name, reason)
+}
+
+// Problem implements [problem.Typed].
+func (e *RefusedError) Problem() problem.Kind {
+	k := problem.Kind{Code: cmp.Or(e.code, "registry.refused"), Link: problem.RegistryLink}
+	if e.IsTemporary() {
+		k.Retry, k.Class = problem.AfterFirstRecord, problem.Registry
+	}
+	return k
 }
 
 // refuse returns a [RefusedError] for a successful response that cdcd rejects.

@@ -6,11 +6,13 @@ import (
 	"net/url"
 	"strings"
 	"syscall"
+
+	"cdcd/internal/problem"
 )
 
 // errAmbiguousURL is returned instead of a network error if the URL's user:password may have
 // been parsed as host:port. The network error would reveal these credentials.
-var errAmbiguousURL = errors.New("the registry URL has an @ after the host; if the password contains /, write it as %2F")
+var errAmbiguousURL = problem.New("registry.url", "the registry URL has an @ after the host; if the password contains /, write it as %2F")
 
 // ambiguousURLError returns errAmbiguousURL in place of a network error that may reveal
 // credentials. It keeps only the system error, such as "connection refused".

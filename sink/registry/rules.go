@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -33,8 +34,8 @@ func (c *Client) checkRules(s Schema, rules ruleSet) error {
 		if c.cfg.Find == LookUp && !strings.HasPrefix(r.Type, "ENCRYPT") {
 			continue
 		}
-		return c.refuse(s,
-			"the schema has the data contract rule %q of type %s, and cdcd cannot run rules; disable the rule, or use another subject", r.Name, r.Type)
+		reason := fmt.Sprintf("the schema has the data contract rule %q of type %s, and cdcd cannot run rules; disable the rule, or use another subject", r.Name, r.Type)
+		return &RefusedError{Name: c.cfg.Name, Subject: s.Subject, Reason: reason, code: "registry.rules"}
 	}
 	return nil
 }

@@ -7,11 +7,12 @@ import (
 	"fmt"
 
 	"cdcd/internal/base/panics"
+	"cdcd/internal/problem"
 	"cdcd/sink/login"
 )
 
 // ErrReload means that Config.Reload failed or exceeded the timeout.
-var ErrReload = errors.New("cannot reload the rejected credentials")
+var ErrReload = problem.New("secret.reload", "cannot reload the rejected credentials")
 
 // sendAuthorized is like sendOnce, but logs in. It reloads rejected credentials, which may have
 // been rotated.

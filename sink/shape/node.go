@@ -1,10 +1,10 @@
 package shape
 
 import (
-	"errors"
 	"fmt"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 )
 
 // Node describes a part of a record: its schema and the source of its value.
@@ -47,7 +47,7 @@ type (
 
 // ErrLate is returned if a transform or converter needs the transaction metadata of a change,
 // which is known only after the record is encoded.
-var ErrLate = errors.New("cannot use the transaction block here, because it is filled in after the transforms; " +
+var ErrLate = problem.New("transform.transaction-block", "cannot use the transaction block here, because it is filled in after the transforms; "+
 	"copy it unchanged to a header, or to a field of a JSON, Avro or Protobuf value")
 
 func (*Column) isSource()     {}

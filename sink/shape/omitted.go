@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 )
 
 // substitute selects what to publish for a column that is NULL or missing from the row image.
@@ -38,8 +39,8 @@ func isUnknown(kind event.Kind, hasServerDefault bool) bool {
 }
 
 var (
-	errKind    = errors.New("the value does not match the column type")
-	errMissing = errors.New("is not in the row image")
+	errKind    = problem.New("table.definition", "the value does not match the column type")
+	errMissing = problem.New("format.partial-row", "is not in the row image")
 )
 
 // annotateColumn adds the column to an error from chooseSubstitute.
@@ -57,3 +58,8 @@ type MissingError struct {
 }
 
 func (e *MissingError) Error() string { return "column " + e.Name + " is not in the row image" }
+
+// Problem implements [problem.Typed].
+func (*MissingError) Problem() problem.Kind {
+	return problem.Kind{Code: "format.partial-row"}
+}

@@ -1,10 +1,9 @@
 package shape
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 
+	"cdcd/internal/problem"
 	"cdcd/sink/internal/rowerror"
 )
 
@@ -49,9 +48,9 @@ func (n *Node) rejectNull(field *Field) *Node {
 		case err != nil || !v.Null() || r.Null: // r.Null: the whole record is a Kafka null
 			return v, err
 		case field == nil:
-			err = errors.New("the key or value is null, but its schema is required (not optional); filter out such records, or extract an optional field")
+			err = problem.New("transform.missing-field", "the key or value is null, but its schema is required (not optional); filter out such records, or extract an optional field")
 		default:
-			err = fmt.Errorf("required field %s is null; change the transform that produces it", field.Name)
+			err = problem.Errorf("transform.missing-field", "required field %s is null; change the transform that produces it", field.Name)
 		}
 		if computed {
 			err = rowerror.Mark(err)

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+
+	"cdcd/internal/problem"
 )
 
 // Error is an error that reports whether it can be retried. If several wrapped errors implement
@@ -40,9 +42,9 @@ type TopicError interface {
 
 var (
 	// ErrNotOwner means that this node could not confirm that the connector is assigned to it.
-	ErrNotOwner = Retryable("owner", errors.New("cannot confirm that the connector is assigned to this node"))
+	ErrNotOwner = Retryable("owner", problem.New("cluster.unavailable", "cannot confirm that the connector is assigned to this node"))
 	// ErrDamagedTable means that [Transactional.Tables] has found an entry that it cannot decode.
-	ErrDamagedTable = Permanent(errors.New("damaged table definition"))
+	ErrDamagedTable = Permanent(problem.New("history.damaged", "damaged table definition"))
 	// ErrMax means that a sink has written the requested number of records. The connector stops
 	// without failing.
 	ErrMax = errors.New("sink: printed the requested number of records")
@@ -59,6 +61,11 @@ type PartitionError struct {
 // reveal row data.
 func (e *PartitionError) Error() string {
 	return fmt.Sprintf("sink: a transform chose a partition that does not exist: topic %s has a partition count of %d; add partitions, or correct the transform", e.Topic, e.Count)
+}
+
+// Problem implements [problem.Typed].
+func (*PartitionError) Problem() problem.Kind {
+	return problem.Kind{Code: "transform.partition", Link: problem.TargetLink}
 }
 
 // TooLargeError reports a record that exceeds its topic's size limit. The record was not
@@ -87,4 +94,12 @@ func (e *TooLargeError) Error() string {
 			e.Size, e.Topic)
 	}
 	return fmt.Sprintf("sink: a record of %d bytes is larger than max.message.bytes=%d of topic %s; raise the topic's limit", e.Size, e.Limit, e.Topic)
+}
+
+// Problem implements [problem.Typed].
+func (e *TooLargeError) Problem() problem.Kind {
+	if e.Setting != "" {
+		return problem.Kind{Code: "pulsar.too-large", Link: problem.TargetLink}
+	}
+	return problem.Kind{Code: "kafka.too-large", Link: problem.TargetLink}
 }

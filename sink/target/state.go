@@ -2,7 +2,7 @@ package target
 
 import (
 	"cdcd/event"
-	"cdcd/internal/base/message"
+	"cdcd/internal/problem"
 )
 
 // StateRecord stores a connector's source position. Each Kafka transaction writes one to the
@@ -43,5 +43,5 @@ func (p Peeked) Claim() Claim { return Claim{Last: p.Last, Foreign: p.Foreign} }
 
 // ResetCommand returns the command line that resets a connector's position.
 func ResetCommand(connector, to string) string {
-	return "cdcd offsets reset " + message.ShellWord(connector) + " --to " + message.ShellWord(to)
+	return problem.ResetOffsets(to).For(connector)
 }

@@ -2,13 +2,13 @@ package transform
 
 import (
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"math"
 	"strconv"
 	"strings"
 
 	"cdcd/internal/base/java"
+	"cdcd/internal/problem"
 	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/printer/plain"
 	"cdcd/sink/shape"
@@ -124,7 +124,7 @@ func castValue(v shape.Value, s *shape.Schema, to shape.Kind) (shape.Value, erro
 	case v.Null():
 		return v, nil
 	case v.Kind > shape.Bytes, v.Kind == shape.Bytes && s.Name != shape.DecimalName && to != shape.String:
-		return shape.Value{}, fmt.Errorf("cannot cast %s to %s", s, shape.Plain(to))
+		return shape.Value{}, problem.Errorf("transform.type", "cannot cast %s to %s", s, shape.Plain(to))
 	case to == shape.String:
 		return shape.Value{Kind: shape.String, Bytes: castText(v, s)}, nil
 	case v.Kind == shape.String:
@@ -195,13 +195,13 @@ func castString(text string, to shape.Kind) (shape.Value, error) {
 	case shape.Float32, shape.Float64:
 		f, ok := java.ParseFloat(text, bitSize(to))
 		if !ok {
-			return shape.Value{}, rowerror.Mark(errors.New("cannot parse the string as a float"))
+			return shape.Value{}, rowerror.Mark(problem.New("transform.type", "cannot parse the string as a float"))
 		}
 		return shape.Real(to, f), nil
 	}
 	n, ok := java.ParseInt(strings.TrimSpace(text), bitSize(to))
 	if !ok {
-		return shape.Value{}, rowerror.Mark(errors.New("the string is not an integer of " + strconv.Itoa(bitSize(to)) + " bits"))
+		return shape.Value{}, rowerror.Mark(problem.New("transform.type", "the string is not an integer of "+strconv.Itoa(bitSize(to))+" bits"))
 	}
 	return shape.Integer(to, n), nil
 }

@@ -1,8 +1,7 @@
 package transform
 
 import (
-	"fmt"
-
+	"cdcd/internal/problem"
 	"cdcd/sink/shape"
 )
 
@@ -21,7 +20,7 @@ func checkFieldNames(input, output *Record) error {
 		seen := make(map[string]int, len(n.Schema.Fields))
 		for i, f := range n.Schema.Fields {
 			if first, ok := seen[f.Name]; ok && (part.input == nil || !hasDuplicate(part.input.Schema, f.Name)) {
-				return fmt.Errorf("the %s has two fields named %s (%s and %s); rename or exclude one of them",
+				return problem.Errorf("format.field-name", "the %s has two fields named %s (%s and %s); rename or exclude one of them",
 					part.name, f.Name, describeField(n, first), describeField(n, i))
 			}
 			seen[f.Name] = i

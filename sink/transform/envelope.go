@@ -1,8 +1,7 @@
 package transform
 
 import (
-	"fmt"
-
+	"cdcd/internal/problem"
 	"cdcd/sink/shape"
 )
 
@@ -13,7 +12,7 @@ import (
 func requireField(n *shape.Node, path ...string) (*shape.Node, error) {
 	for _, name := range path {
 		if n = n.Field(name); n == nil {
-			return nil, fmt.Errorf("the record has no field %s; move this transform before the one that drops, renames or flattens it", name)
+			return nil, problem.Errorf("transform.missing-field", "the record has no field %s; move this transform before the one that drops, renames or flattens it", name)
 		}
 	}
 	return n, nil

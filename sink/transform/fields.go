@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"cdcd/internal/problem"
 	"cdcd/sink/shape"
 )
 
@@ -224,7 +225,7 @@ func (t *extractField) Apply(_ *Context, r *Record) (bool, error) {
 	for _, name := range t.path {
 		field := n.Field(name)
 		if field == nil {
-			return false, fmt.Errorf("the record has no field %s to extract; correct the field name or the order of the transforms", strings.Join(t.path, "."))
+			return false, problem.Errorf("transform.missing-field", "the record has no field %s to extract; correct the field name or the order of the transforms", strings.Join(t.path, "."))
 		}
 		n, inNull = field, n.IsNull() && !t.legacy
 	}
@@ -254,7 +255,7 @@ func (t *valueToKey) Apply(_ *Context, r *Record) (bool, error) {
 	for _, name := range t.fields {
 		field := n.Field(name)
 		if field == nil {
-			return false, fmt.Errorf("the record has no field %s to copy to the key; correct the field name or the order of the transforms", name)
+			return false, problem.Errorf("transform.missing-field", "the record has no field %s to copy to the key; correct the field name or the order of the transforms", name)
 		}
 		if t.replaceNull {
 			field = field.Defaulted()

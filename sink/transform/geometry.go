@@ -2,10 +2,10 @@ package transform
 
 import (
 	"encoding/binary"
-	"errors"
 	"slices"
 	"strconv"
 
+	"cdcd/internal/problem"
 	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )
@@ -22,7 +22,7 @@ const (
 
 const wkbHeaderSize = 5 // the byte order and the type
 
-var errGeometry = rowerror.Mark(errors.New("the geometry is not valid WKB"))
+var errGeometry = rowerror.Mark(problem.New("transform.geometry", "the geometry is not valid WKB"))
 
 // mapGeometries returns a transform that calls convert on a copy of the WKB bytes of each
 // geometry field. It skips POINT columns, because they use Debezium's Point schema rather than

@@ -1,10 +1,10 @@
 package transform
 
 import (
-	"fmt"
 	"reflect"
 	"slices"
 
+	"cdcd/internal/problem"
 	"cdcd/sink/shape"
 )
 
@@ -83,7 +83,7 @@ func (t *headerFrom) Apply(_ *Context, r *Record) (bool, error) {
 	for i, name := range t.fields {
 		at := slices.Index(f.names, name)
 		if at < 0 {
-			return false, fmt.Errorf("the record has no field %s to copy to a header; correct the field name or the order of the transforms", name)
+			return false, problem.Errorf("transform.missing-field", "the record has no field %s to copy to a header; correct the field name or the order of the transforms", name)
 		}
 		r.Headers = append(r.Headers, Header{Name: t.headers[i], Value: f.parts[at]})
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"cdcd/internal/base/java"
+	"cdcd/internal/problem"
 	"cdcd/sink/printer/plain"
 	"cdcd/sink/shape"
 )
@@ -25,9 +26,9 @@ const maxLiteralDepth = 100
 
 var (
 	errNotTyped    = errors.New("cannot parse the literal as a type other than string")
-	errLiteralDate = errors.New("the literal contains an invalid date or time, which Kafka Connect would silently change")
-	errLiteralSize = errors.New("the literal is nested too deeply, or contains a number that is too large")
-	errLiteralMix  = errors.New("the literal mixes dates or times with numbers in one list or map, which is not supported")
+	errLiteralDate = problem.New("config.literal", "the literal contains an invalid date or time, which Kafka Connect would silently change")
+	errLiteralSize = problem.New("config.literal", "the literal is nested too deeply, or contains a number that is too large")
+	errLiteralMix  = problem.New("config.literal", "the literal mixes dates or times with numbers in one list or map, which is not supported")
 )
 
 // typedLiteral is a parsed literal. The zero value is null.

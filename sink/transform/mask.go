@@ -1,11 +1,11 @@
 package transform
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
 	"cdcd/internal/base/java"
+	"cdcd/internal/problem"
 	"cdcd/sink/shape"
 )
 
@@ -77,7 +77,7 @@ func (t *maskField) Apply(_ *Context, r *Record) (bool, error) {
 func (t *maskField) maskValue(s *shape.Schema) (shape.Value, error) {
 	switch {
 	case s.Kind == shape.Struct, s.Kind == shape.Bytes && s.Name != shape.DecimalName:
-		return shape.Value{}, fmt.Errorf("cannot mask the type %s; exclude the column instead", s)
+		return shape.Value{}, problem.Errorf("transform.type", "cannot mask the type %s; exclude the column instead", s)
 	case t.replacement == "" && s.Kind == shape.Bytes:
 		return shape.Raw([]byte{0}), nil
 	case t.replacement == "":
@@ -85,14 +85,14 @@ func (t *maskField) maskValue(s *shape.Schema) (shape.Value, error) {
 	case s.Kind == shape.String:
 		return shape.Text(t.replacement), nil
 	case s.Kind == shape.Boolean, s.Kind == shape.Array, s.Kind == shape.Map:
-		return shape.Value{}, fmt.Errorf("cannot mask the type %s with a replacement value; remove the \"replacement\" option", s)
+		return shape.Value{}, problem.Errorf("transform.type", "cannot mask the type %s with a replacement value; remove the \"replacement\" option", s)
 	case s.Kind == shape.Bytes && t.legacy:
 		return shape.Value{Kind: shape.Bytes}, nil
 	}
 	number, ok := java.ParseDecimal(java.Trim(t.replacement))
 	switch {
 	case !ok:
-		return shape.Value{}, errors.New("the replacement is not a number, but the masked field is numeric")
+		return shape.Value{}, problem.New("transform.type", "the replacement is not a number, but the masked field is numeric")
 	case s.Kind == shape.Float32:
 		return shape.Real(s.Kind, number.Float(64)), nil
 	case s.Kind != shape.Bytes:
@@ -100,7 +100,7 @@ func (t *maskField) maskValue(s *shape.Schema) (shape.Value, error) {
 	}
 	number, exact := number.Rescale(s.Scale())
 	if !exact || len(number.Bytes()) > maxDecimalBytes {
-		return shape.Value{}, fmt.Errorf("the replacement does not fit a DECIMAL of scale %d", s.Scale())
+		return shape.Value{}, problem.Errorf("transform.type", "the replacement does not fit a DECIMAL of scale %d", s.Scale())
 	}
 	return shape.Raw(number.Bytes()), nil
 }

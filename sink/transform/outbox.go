@@ -10,6 +10,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/internal/base/java"
+	"cdcd/internal/problem"
 	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )
@@ -247,7 +248,7 @@ func (t *outbox) differsFrom02() bool { return t.hasPlacement(toPartition) }
 func partitionFromColumn(name string, column *shape.Node) *shape.Node {
 	return computedNode(shape.Plain(shape.Int32), column, func(v shape.Value, _ *shape.Row) (shape.Value, error) {
 		if v.Int64() < 0 {
-			return v, rowerror.Mark(fmt.Errorf("a transform chose a negative partition from column %s", name))
+			return v, rowerror.Mark(problem.Errorf("transform.partition", "a transform chose a negative partition from column %s", name))
 		}
 		return v, nil
 	})

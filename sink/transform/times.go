@@ -10,6 +10,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/base/java"
+	"cdcd/internal/problem"
 	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )
@@ -200,7 +201,7 @@ func (t *timestampConverter) millisReader(s *shape.Schema, c *timeConversions) (
 		}
 		millis, err := c.parse(v.Bytes)
 		if err != nil {
-			return 0, rowerror.Mark(fmt.Errorf("cannot parse with format %q: %w", t.pattern, err))
+			return 0, rowerror.Mark(problem.Errorf("transform.date", "cannot parse with format %q: %w", t.pattern, err))
 		}
 		return millis, nil
 	}, nil
@@ -233,7 +234,7 @@ type timestampRouter struct {
 	format *java.DateFormat
 }
 
-var errNoTimestamp = errors.New("the record has no timestamp; an earlier transform must set one, as EventRouter does")
+var errNoTimestamp = problem.New("transform.timestamp", "the record has no timestamp; an earlier transform must set one, as EventRouter does")
 
 func newTimestampRouter(o *Options) Transform {
 	return &timestampRouter{

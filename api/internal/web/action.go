@@ -78,7 +78,7 @@ func (h *handler) serveAction(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	form.Status, form.Error = problem.Code, problem.Message
-	h.redirectWithResult(w, r, view.ActionURL(name, action), explainUnmatched(form), failureLifetime)
+	h.redirectWithResult(w, r, view.ActionURL(name, action), explainUnmatched(form, problem.Cause), failureLifetime)
 }
 
 // restart fails for a paused or stopped connector, which the REST API accepts but does not

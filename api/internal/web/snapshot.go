@@ -12,9 +12,10 @@ import (
 
 	"cdcd/api/connect"
 	"cdcd/api/internal/web/view"
-	"cdcd/connector/incremental"
 	"cdcd/connector/signal"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
+	"cdcd/internal/problem/frozen"
 )
 
 // maxClockSkew is how far the clock of a connector's node may be behind this node's.
@@ -77,7 +78,7 @@ func foldCase(name string) string { return strings.ToLower(strings.ToUpper(name)
 
 func (h *handler) sendSignal(r *http.Request, name string, m signal.Message) *connect.Problem {
 	_, problem := h.callREST(r, http.MethodPost, name, "signals", m.Text())
-	if problem != nil && strings.HasSuffix(problem.Message, incremental.ErrNotStreaming.Error()) {
+	if problem != nil && problem.Cause.Code == "request.not-streaming" {
 		problem.Message += "; retry when it is running and any initial or blocking snapshot is complete"
 	}
 	return problem
@@ -90,7 +91,7 @@ func findSnapshotError(res result, recent []status.RecentError) string {
 		return ""
 	}
 	for _, e := range recent {
-		if res.Requested.Sub(e.Time) < maxClockSkew && strings.HasPrefix(e.Message, "cannot start the requested incremental snapshot") {
+		if res.Requested.Sub(e.Time) < maxClockSkew && frozen.Recognize(problem.Report{Code: e.Code}, e.Message).Code == "snapshot.cannot-start" {
 			return e.Message
 		}
 	}
@@ -115,11 +116,11 @@ func parseTables(text string) (patterns []string, problem *connect.Problem) {
 	return patterns, nil
 }
 
-// explainUnmatched rewrites an [incremental.ErrNotCaptured] failure, and leaves only the rejected
+// explainUnmatched rewrites the failure for tables that are not captured, and leaves only the rejected
 // tables in the form. It returns other failures unchanged.
-func explainUnmatched(res result) result {
-	_, unmatched, found := strings.Cut(res.Error, incremental.ErrNotCaptured.Error()+": ")
-	if !found {
+func explainUnmatched(res result, cause problem.Report) result {
+	unmatched := cause.Subject
+	if cause.Code != "request.signal-refused" || unmatched == "" {
 		return res
 	}
 	unquote := strings.NewReplacer(`\\`, `\`, `\)`, ")", `\`, "", "(?-i:", "", ")", "").Replace

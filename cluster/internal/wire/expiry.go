@@ -3,13 +3,13 @@ package wire
 import (
 	"context"
 	"crypto/x509"
-	"fmt"
 	"math"
 	"slices"
 	"time"
 
 	"go.uber.org/zap"
 
+	"cdcd/internal/problem"
 	"cdcd/retry"
 )
 
@@ -75,7 +75,7 @@ func (w *Wire) ValidUntil() time.Time {
 // CheckCertificate returns an error if the certificate of this node or of its CA has expired.
 func (w *Wire) CheckCertificate() error {
 	if until := w.ValidUntil(); !until.IsZero() && time.Now().After(until) {
-		return fmt.Errorf("the certificate %s expired at %s, so other nodes reject new connections from this node; replace it", w.cfg.TLS.Cert, until.UTC().Format(time.RFC3339))
+		return problem.Errorf("node.certificate-expiry", "the certificate %s expired at %s, so other nodes reject new connections from this node; replace it", w.cfg.TLS.Cert, until.UTC().Format(time.RFC3339))
 	}
 	return nil
 }

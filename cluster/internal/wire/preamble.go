@@ -2,10 +2,11 @@ package wire
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
 	"unicode/utf8"
+
+	"cdcd/internal/problem"
 )
 
 // A connection starts with the client's preamble: the 4 bytes "cdcd", a version byte, a purpose
@@ -21,8 +22,8 @@ const (
 // Errors from reading a connection's opening message. The server sends the client a reply only
 // for errUnsupported.
 var (
-	errBadPreamble = errors.New("the received data is not a cdcd connection preamble")
-	errUnsupported = errors.New("unsupported protocol version or connection purpose")
+	errBadPreamble = problem.New("node.protocol", "the received data is not a cdcd connection preamble")
+	errUnsupported = problem.New("node.protocol", "unsupported protocol version or connection purpose")
 )
 
 // preamble is the opening message of a connection. It identifies the client and the node that

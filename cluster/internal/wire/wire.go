@@ -14,22 +14,23 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
+	"cdcd/internal/problem"
 	"cdcd/retry"
 )
 
 // Errors that prevent a connection between two nodes.
 var (
 	// ErrInsecure means that a non-loopback address would be used without TLS.
-	ErrInsecure = errors.New("cluster connections without TLS are allowed only on loopback addresses")
+	ErrInsecure = problem.New("node.tls", "cluster connections without TLS are allowed only on loopback addresses")
 	// ErrLeftOut means that the cluster was recovered without this node; see cluster.Recovery.
-	ErrLeftOut = errors.New("the cluster was recovered without this node; delete its data directory")
+	ErrLeftOut = problem.New("node.left-out", "the cluster was recovered without this node; delete its data directory")
 	// ErrOtherCluster means that the node at the dialled address belongs to another cluster.
-	ErrOtherCluster = errors.New("the address belongs to another cluster")
+	ErrOtherCluster = problem.New("node.identity", "the address belongs to another cluster")
 	// ErrOtherNode means that the node at the dialled address has a different id.
-	ErrOtherNode = errors.New("the address belongs to another node")
+	ErrOtherNode = problem.New("node.identity", "the address belongs to another node")
 	// ErrCertificate means that a certificate is unreadable, belongs to another node, is not
 	// signed by the CA, or is outside its validity period.
-	ErrCertificate = errors.New("the certificate is not accepted")
+	ErrCertificate = problem.New("node.tls", "the certificate is not accepted")
 )
 
 const (

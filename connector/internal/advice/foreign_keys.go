@@ -12,6 +12,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -134,9 +135,9 @@ func ReadCascadingKeys(ctx context.Context, q schema.Querier, info source.Server
 			case source.IsNoSuchTable(err):
 				found[id] = nil
 			case source.IsServerError(err):
-				refused(id, fmt.Errorf("table %s: %w", id, err))
+				refused(id, problem.Locatef("table %s: %w", id, err))
 			case err != nil:
-				return found, fmt.Errorf("table %s: %w", id, err)
+				return found, problem.Locatef("table %s: %w", id, err)
 			}
 		}
 	}

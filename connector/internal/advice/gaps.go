@@ -11,6 +11,7 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/event"
 	"cdcd/internal/base/message"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -34,7 +35,8 @@ func FindLoggingGaps(info source.ServerInfo, filter *config.Filter, tables []*sc
 			Finding: event.Finding{
 				Text: "the server does not log replicated changes (log_slave_updates or log_replica_updates is OFF), " +
 					"so only changes made directly on this server are published",
-				Fix: info.Host().Configure("set log_slave_updates=ON") + ", or capture the source server instead",
+				Fix:  info.Host().Configure("set log_slave_updates=ON") + ", or capture the source server instead",
+				Code: "server.unlogged-replication",
 			},
 			disproved: func(string) bool { return true },
 		})
@@ -51,6 +53,7 @@ func FindLoggingGaps(info source.ServerInfo, filter *config.Filter, tables []*sc
 		Finding: event.Finding{
 			Text: fmt.Sprintf("the server keeps captured databases out of its binlog (%s): changes in %s are never published", option, message.List(ignored, maxListedDatabases)),
 			Fix:  info.Host().Configure(fix) + ", or do not capture these databases",
+			Code: "server.unlogged-databases",
 		},
 		disproved: info.Ignores,
 		intended:  logged && !filter.HasIncludeList(),
@@ -82,7 +85,7 @@ const maxListedDatabases = 10
 func (a *Advisor) updateGapStatus() {
 	var errs []error
 	for _, g := range a.gaps {
-		errs = append(errs, errors.New(g.String()))
+		errs = append(errs, problem.New(g.Code, g.String()))
 	}
 	a.report(errors.Join(errs...))
 }

@@ -9,6 +9,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/internal/large"
+	"cdcd/internal/problem"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/sink/target"
@@ -57,7 +58,7 @@ func TargetNeeds(ctx context.Context, cfg config.Config, tables []*schema.Table)
 		}
 		topic, keyed := f.destinationTopic(t)
 		if topic != "" && topic == cfg.Format.DeadLetterTopic {
-			return n, fmt.Errorf("table %s: topic %s is also the dead letter topic; change cdcd.dead.letter.topic", t.ID, topic)
+			return n, problem.Errorf("dead-letter.shared-topic", "table %s: topic %s is also the dead letter topic; change cdcd.dead.letter.topic", t.ID, topic)
 		}
 		if keyed {
 			add(topic, "")

@@ -9,6 +9,7 @@ import (
 	"cdcd/internal/mark/note"
 	"cdcd/internal/position"
 	"cdcd/internal/position/loss"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
@@ -22,7 +23,7 @@ func DoubtHistory(marks *mark.Recorder, at event.Position, cause string) {
 	if canNote && note.Uncompared.Get(marks) == at.GTIDs.String() {
 		return
 	}
-	marks.Add(mark.OfAll(loss.Uncompared.Mark()).At(at.String()), cause)
+	marks.Add(mark.OfAll(loss.MarkOf(problem.Uncompared)).At(at.String()), cause)
 	if canNote {
 		note.Uncompared.Set(marks, at.GTIDs.String())
 	}
@@ -71,7 +72,7 @@ func (r Reset) Marks() (marks []mark.Mark) {
 		add(mark.Output{}, mark.Skipped, "the position was moved past changes that were not published")
 	}
 	if r.LacksPosition {
-		add(mark.Output{}, loss.Abandoned.Mark(), LostTransactions)
+		add(mark.Output{}, loss.MarkOf(problem.Abandoned), LostTransactions)
 	}
 	if next.Position.IsZero() { // the mark of all outputs also covers their snapshots
 		return marks

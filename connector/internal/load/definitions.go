@@ -11,12 +11,14 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/source"
 )
 
 // ErrConcurrentDDL means that the caller must load all definitions again.
-var ErrConcurrentDDL = errors.New("tables were changed while their definitions were read")
+var ErrConcurrentDDL = problem.Kind{Code: "table.reloaded", Retry: problem.Always, Class: problem.Source}.
+	New("tables were changed while their definitions were read")
 
 // MaxRounds limits how often [Definitions.Settle] checks the binlog for DDL.
 const MaxRounds = 5

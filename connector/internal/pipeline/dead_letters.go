@@ -2,7 +2,6 @@ package pipeline
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -11,6 +10,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
@@ -24,7 +24,7 @@ type DeadLetters struct {
 	Count          func(cause string) // called for each dead letter
 }
 
-var errTooManyLetters = errors.New("too many consecutive dead letters")
+var errTooManyLetters = problem.New("dead-letter.too-many", "too many consecutive dead letters")
 
 // letterLogInterval is the minimum time between two warnings about dead letters.
 const letterLogInterval = time.Minute

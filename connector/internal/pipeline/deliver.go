@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 
 	"cdcd/event"
 	"cdcd/internal/base/largebuf"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/health/activity"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/sink/target"
 )
@@ -134,7 +134,7 @@ func annotateRejected(c *chunk, err error) error {
 	if r == nil {
 		return err
 	}
-	return fmt.Errorf("%s, row %s: %w", describeRows(r), describeKey(r.Table), err)
+	return problem.Locatef("%s, row %s: %w", describeRows(r), describeKey(r.Table), err)
 }
 
 // rowsOfRecord returns the row event that produced a record of the batch, or nil.

@@ -7,6 +7,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/position/gtid"
+	"cdcd/internal/problem"
 	"cdcd/sink/format"
 )
 
@@ -55,7 +56,7 @@ func (p *pipeline) encodeTask(t *task, b *format.Batch) (err error) {
 		if p.SkipRows != nil && p.SkipRows(t.rows, err) {
 			t.count, b.Records, b.Data, err = 0, b.Records[:records], b.Data[:data], nil
 		} else {
-			err = fmt.Errorf("%s: %w", describeRows(t.rows), err)
+			err = problem.Locatef("%s: %w", describeRows(t.rows), err)
 		}
 	} else {
 		t.dropped, t.contractRecords = b.Dropped, countContractRecords(b.Records[records:])

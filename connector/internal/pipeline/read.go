@@ -11,9 +11,9 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/base/largebuf"
-	"cdcd/internal/base/message"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/health/activity"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/sink/contract"
 	"cdcd/sink/format"
@@ -256,9 +256,8 @@ func explainLabels(r *event.Rows, err error) error {
 	case r.Op == event.Read || r.Meta.Txn == nil:
 		return fmt.Errorf("%w; before MySQL 8.0, add a row with each such label or choose other key columns, then restart the connector", err)
 	}
-	return fmt.Errorf("%w; supply the definition with the real labels: "+
-		"cdcd schema set NAME --table %s --from %s --file definition.sql, then run cdcd verify NAME --repair", err,
-		message.ShellWord(r.Table.ID.String()), message.ShellWord(txnIDOf(r)))
+	advice := problem.Advise("supply the definition with the real labels: %s, then run %s", problem.SetSchema(r.Table.ID.String(), txnIDOf(r)), problem.Repair())
+	return problem.Kind{Advice: advice}.Wrap(err)
 }
 
 // tablePlan is the row encoder of a table version.

@@ -2,16 +2,16 @@ package pipeline
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"cdcd/event"
-	"cdcd/internal/base/message"
+	"cdcd/internal/problem"
 )
 
 // ErrUndecided means that rows were published without Kafka transactions, and the server then
 // rolled back their source transaction.
-var ErrUndecided = errors.New("rows of a rolled-back transaction were already published, and at-least-once delivery cannot retract them")
+var ErrUndecided = problem.Kind{Code: "binlog.published-rollback", Loss: problem.RolledBack}.
+	New("rows of a rolled-back transaction were already published, and at-least-once delivery cannot retract them")
 
 // RollbackError means that the connector read rows from a source transaction that was then
 // rolled back. The connector restarts, reads the transaction again and skips those rows.
@@ -27,6 +27,11 @@ func (e *RollbackError) Error() string {
 	return fmt.Sprintf("transaction %s was rolled back; discarding its rows", e.Group)
 }
 
+// Problem implements [problem.Typed].
+func (*RollbackError) Problem() problem.Kind {
+	return problem.Kind{Code: "binlog.rollback", Retry: problem.Always, Class: problem.Rollback}
+}
+
 // rollbackError returns the error for a source transaction that was rolled back. The error ends
 // this run of the connector, so that none of the transaction's rows are committed to Kafka.
 func (p *pipeline) rollbackError(ctx context.Context, r event.Rollback) error {
@@ -35,7 +40,7 @@ func (p *pipeline) rollbackError(ctx context.Context, r event.Rollback) error {
 	}
 	undecided := fmt.Errorf("transaction %s before %s: %w", r.Group, r.Position, ErrUndecided)
 	if p.State.MessageEpoch == "" {
-		return fmt.Errorf("%w; set exactly.once.support=required, then run cdcd verify NAME --repair to remove them", undecided)
+		return problem.Kind{Loss: problem.RolledBack, Advice: problem.Advise("set exactly.once.support=required, then run %s to remove them", problem.Repair())}.Wrap(undecided)
 	}
 	to := fmt.Sprintf("%s:%d", r.Position.File, r.Position.Offset)
 	if r.Position.File == "" {
@@ -43,5 +48,6 @@ func (p *pipeline) rollbackError(ctx context.Context, r event.Rollback) error {
 	}
 	// The reset would also skip earlier transactions that are undelivered.
 	p.rows, p.txn = 0, nil
-	return p.stopAfterDelivery(ctx, fmt.Errorf("%w; skip the transaction with cdcd offsets reset NAME --to %s, and snapshot its tables (rolled-back inserts may remain in the topics)", undecided, message.ShellQuote(to)))
+	advice := problem.Advise("skip the transaction with %s, and snapshot its tables (rolled-back inserts may remain in the topics)", problem.ResetToPosition(to))
+	return p.stopAfterDelivery(ctx, problem.Kind{Advice: advice}.Wrap(undecided))
 }

@@ -2,18 +2,21 @@ package pipeline
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
 // ErrSplitMismatch means that the connector stopped after publishing part of a source
 // transaction, and cannot find the rest of it in the binlog.
-var ErrSplitMismatch = errors.New("cannot resume a split transaction; " +
-	"restore the previous server and table filter, or rewind to before it with cdcd offsets reset NAME --to TIME, then run cdcd verify NAME --repair")
+var ErrSplitMismatch = problem.Kind{
+	Code: "position.split", OtherServer: true,
+	Advice: problem.Advise("restore the previous server and table filter, or rewind to before it with %s, then run %s", problem.ResetOffsets("TIME"), problem.Repair()),
+}.
+	New("cannot resume a split transaction")
 
 // skipPublished advances r past the rows that an earlier session published as part of a split
 // transaction, and reports whether none are left. It counts rows rather than events, because
@@ -31,7 +34,7 @@ func (p *pipeline) skipPublished(r *event.Rows) (done bool, err error) {
 	case err != nil && p.SkipRows != nil && p.SkipRows(r, err):
 		return true, nil // the earlier session skipped the event too, and counted no rows
 	case err != nil:
-		return false, fmt.Errorf("%s: %w", describeRows(r), err)
+		return false, problem.Locatef("%s: %w", describeRows(r), err)
 	case n >= *published && p.mayBeReordered(r):
 		return false, fmt.Errorf("%s: cannot identify the published rows of a table without a key on another server: %w", describeRows(r), ErrSplitMismatch)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
@@ -76,7 +77,7 @@ func (m *txnMetadata) appendTask(t *task, src *format.Batch, from int, split eve
 		return m.printer.End(&m.spare, counts, n.ms)
 	case nil:
 		if err := m.appendRows(t, src, from); err != nil {
-			return fmt.Errorf("%s: %w", describeRows(t.rows), err)
+			return problem.Locatef("%s: %w", describeRows(t.rows), err)
 		}
 		return nil
 	default:

@@ -2,11 +2,11 @@ package plan
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 
 	"cdcd/connector/config"
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 	"cdcd/schema"
 )
@@ -15,13 +15,16 @@ import (
 var (
 	// ErrNoContracts rejects contracts that an older node has accepted. That node ignores them, so
 	// their topics would miss the changes that it reads after their backfill.
-	ErrNoContracts  = errors.New("cdcd.contracts requires release 0.3 on all nodes; upgrade them and run cdcd cluster finalize")
-	ErrNoRevisions  = errors.New("cdcd.revision.headers requires release 0.2 on all nodes; upgrade them and run cdcd cluster finalize")
-	ErrNoMessageIDs = errors.New("the connector's sink requires release 0.3 on all nodes; upgrade them and run cdcd cluster finalize")
+	ErrNoContracts = problem.Kind{Code: "upgrade.contracts", Retry: problem.Always, Class: problem.Cluster}.
+			New("cdcd.contracts requires release 0.3 on all nodes; upgrade them and run cdcd cluster finalize")
+	ErrNoRevisions = problem.Kind{Code: "upgrade.revisions", Retry: problem.Always, Class: problem.Cluster}.
+			New("cdcd.revision.headers requires release 0.2 on all nodes; upgrade them and run cdcd cluster finalize")
+	ErrNoMessageIDs = problem.Kind{Code: "upgrade.message-ids", Retry: problem.Always, Class: problem.Cluster}.
+			New("the connector's sink requires release 0.3 on all nodes; upgrade them and run cdcd cluster finalize")
 )
 
 // ErrNoReset means that a command or snapshot.mode cannot be applied to the stored state.
-var ErrNoReset = errors.New("cannot set the connector's state")
+var ErrNoReset = problem.New("state.cannot-set", "cannot set the connector's state")
 
 // Input holds everything that determines a start.
 type Input struct {

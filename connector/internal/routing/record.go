@@ -3,13 +3,13 @@ package routing
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"net/url"
 	"strings"
 
 	"cdcd/connector/config"
 	"cdcd/connector/property"
+	"cdcd/internal/problem"
 )
 
 // UnknownLists replaces lists that cannot be stored, so that older ones are not used instead.
@@ -110,9 +110,9 @@ func (c Recorder) Encode(r *Record) (string, error) {
 		*r = Record{Lists: UnknownLists, ListsDigest: Digest(r.Lists), RoutingDigest: c.digestRouting()}
 		return r.String(), nil
 	case err != nil:
-		return "", errors.New("cannot use cdcd.snapshot.new.tables: an include or exclude list uses a ${…} reference, so it must be stored encrypted; set cluster.secret")
+		return "", problem.New("snapshot.new-tables", "cannot use cdcd.snapshot.new.tables: an include or exclude list uses a ${…} reference, so it must be stored encrypted; set cluster.secret")
 	}
-	return "", fmt.Errorf("cannot use cdcd.snapshot.new.tables: the encoded include and exclude lists exceed %d bytes; shorten them with patterns", c.MaxBytes)
+	return "", problem.Errorf("snapshot.new-tables", "cannot use cdcd.snapshot.new.tables: the encoded include and exclude lists exceed %d bytes; shorten them with patterns", c.MaxBytes)
 }
 
 // HasUnknownChange reports whether the configuration differs from a record in a part that has only a digest.

@@ -10,6 +10,7 @@ import (
 	"cdcd/connector/layout"
 	"cdcd/event"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem/frozen"
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/rows"
 	"cdcd/schema"
@@ -22,7 +23,7 @@ import (
 // Traits implements [mark.Scope] with the analysis that cdcd verify uses.
 func (s *Scope) Traits(t *schema.Table, o mark.Output) mark.Traits {
 	if len(t.Columns) == 0 {
-		return mark.Traits{Unverifiable: mark.UnknownDefinition}
+		return mark.Traits{Unverifiable: frozen.UnknownDefinition}
 	}
 	return s.traits.load(t, o, func() mark.Traits {
 		analyzer, err := s.analyzer()
@@ -55,12 +56,12 @@ func (s *Scope) ListReencoded(before, after *schema.Table, o mark.Output) []stri
 func (s *Scope) explainRefusal(o *compare.Output) string {
 	reason, custom := cmp.Or(o.Refusal, o.RepairRefusal), s.cfg.Format.KeyColumns
 	switch {
-	case reason == compare.ErrOutbox.Error():
-		return mark.Outbox
+	case o.IsOutbox:
+		return frozen.Outbox
 	case !s.cfg.Snapshot.Streams():
-		return mark.NoStream
+		return frozen.NoStream
 	case s.cfg.Snapshot.Select(o.Table.ID) != "":
-		return mark.Overridden
+		return frozen.Overridden
 	case s.cfg.SinkType != "":
 		reason = "the connector writes to " + s.cfg.SinkType + ", and cdcd verify reads only Kafka"
 	}
@@ -68,10 +69,10 @@ func (s *Scope) explainRefusal(o *compare.Output) string {
 		return ""
 	}
 	if len(o.Table.Key) == 0 && (custom == nil || len(custom(o.Table)) == 0) {
-		return mark.Keyless
+		return frozen.Keyless
 	}
 	if _, err := snapshot.NewIncrement(o.Table, "", ""); errors.Is(err, snapshot.ErrNoKey) {
-		return mark.Unordered
+		return frozen.Unordered
 	}
 	return reason
 }

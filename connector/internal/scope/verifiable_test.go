@@ -7,6 +7,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem/frozen"
 	"cdcd/internal/verify/compare"
 	"cdcd/schema"
 )
@@ -55,20 +56,20 @@ func TestTraits_AgreeWithVerify(t *testing.T) {
 		"filter by key":         {properties: filter + "key.id > 5"},
 		"skipped deletes":       {properties: "skipped.operations=d"},
 		"entity":                {properties: "skipped.operations=u;" + entity + "}"},
-		"keyless":               {"", "id INT", mark.Keyless},
-		"keyless and unwrapped": {unwrapRecords, "id INT", mark.Keyless},
-		"only a custom key":     {"message.key.columns=d.t:id", "id INT NOT NULL", mark.Unordered},
-		"outbox":                {step + "EventRouter", outbox, mark.Outbox},
+		"keyless":               {"", "id INT", frozen.Keyless},
+		"keyless and unwrapped": {unwrapRecords, "id INT", frozen.Keyless},
+		"only a custom key":     {"message.key.columns=d.t:id", "id INT NOT NULL", frozen.Unordered},
+		"outbox":                {step + "EventRouter", outbox, frozen.Outbox},
 		"nullable key":          {"message.key.columns=d.t:b", "", "same record key"},
 		"stream":                {entity + ", kind: stream}", "", "event stream"},
 		"routed":                {unwrapRecords + "transforms.x.route.by.field=a", "", "several topics"},
 		"skipped updates":       {"skipped.operations=u", "", "contains u"},
 		"filtered updates":      {filter + "value.op != 'u'", "", "op=u"},
 		"filter by old row":     {filter + "value.after.b == 1 || value.before?.b == 2", "", "a filter depends"},
-		"initial_only":          {"snapshot.mode=initial_only", "", mark.NoStream},
+		"initial_only":          {"snapshot.mode=initial_only", "", frozen.NoStream},
 		"Pulsar":                {pulsar, "", "only Kafka"},
-		"keyless on Pulsar":     {pulsar, "id INT", mark.Keyless},
-		"outbox on Pulsar":      {pulsar + step + "EventRouter", outbox, mark.Outbox},
+		"keyless on Pulsar":     {pulsar, "id INT", frozen.Keyless},
+		"outbox on Pulsar":      {pulsar + step + "EventRouter", outbox, frozen.Outbox},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg, table := parseOutput(t, c.properties, c.columns)

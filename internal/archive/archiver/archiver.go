@@ -16,6 +16,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/base/panics"
+	"cdcd/internal/problem"
 	"cdcd/internal/server/monitor"
 	"cdcd/retry"
 	"cdcd/schema"
@@ -211,7 +212,7 @@ func (a *Archiver) attempt(ctx context.Context) error {
 	return err
 }
 
-var errUnconfirmed = errors.New("the archiver cannot reach the cluster's leader; check cdcd cluster status")
+var errUnconfirmed = problem.New("archive.no-leader", "the archiver cannot reach the cluster's leader; check cdcd cluster status")
 
 func (a *Archiver) sync(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, raftTimeout)

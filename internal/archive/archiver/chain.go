@@ -16,6 +16,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/base/panics"
+	"cdcd/internal/problem"
 	"cdcd/retry"
 )
 
@@ -197,7 +198,7 @@ func (c *chain) checkPredecessor(ctx context.Context) error {
 	case errors.Is(err, archive.ErrUnavailable):
 		return err
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("%w: segment %s has disappeared; check the mount or the bucket", archive.ErrUnavailable, c.last)
+		return problem.Errorf("archive.segment-lost", "%w: segment %s has disappeared; check the mount or the bucket", archive.ErrUnavailable, c.last)
 	}
 	return nil // a listing or a reader reports damage
 }

@@ -2,12 +2,12 @@ package archiver
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"cdcd/internal/archive"
+	"cdcd/internal/problem"
 )
 
 const diskTimeout = 30 * time.Second
@@ -52,6 +52,6 @@ func (a *Archiver) readUsage(ctx context.Context, dir string) diskUsage {
 	case <-ctx.Done():
 		return diskUsage{err: ctx.Err()}
 	case <-time.After(diskTimeout):
-		return diskUsage{err: errors.New("the filesystem made no progress; check the mount")}
+		return diskUsage{err: problem.New("large.store", "the filesystem made no progress; check the mount")}
 	}
 }

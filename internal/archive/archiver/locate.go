@@ -11,10 +11,11 @@ import (
 	"cdcd/internal/archive"
 	"cdcd/internal/position"
 	"cdcd/internal/position/errant"
+	"cdcd/internal/problem"
 	"cdcd/source"
 )
 
-var errReloading = errors.New("the server's binlog was reset and has no GTIDs yet; the archiver waits for gtid_purged or the first transaction")
+var errReloading = problem.New("archive.reloading", "the server's binlog was reset and has no GTIDs yet; the archiver waits for gtid_purged or the first transaction")
 
 // location is a position from which a server can send its binlog.
 type location struct {

@@ -10,12 +10,13 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/problem"
 	"cdcd/retry"
 )
 
 var (
-	errFull     = errors.New("the binlog archive has reached cdcd.archive.retention.bytes, and no segment can be deleted; raise the limit, or let the connector catch up")
-	errDiskFull = errors.New("the binlog archive must leave 10% of its disk free; free space, or lower cdcd.archive.retention.ms")
+	errFull     = problem.New("archive.full", "the binlog archive has reached cdcd.archive.retention.bytes, and no segment can be deleted; raise the limit, or let the connector catch up")
+	errDiskFull = problem.New("archive.disk-full", "the binlog archive must leave 10% of its disk free; free space, or lower cdcd.archive.retention.ms")
 )
 
 const errSkipping restartError = "a transaction does not fit into the archive, and the connector has already published it"

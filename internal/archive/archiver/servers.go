@@ -12,6 +12,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/position"
+	"cdcd/internal/problem"
 	"cdcd/internal/server"
 	"cdcd/schema"
 	"cdcd/source"
@@ -21,7 +22,7 @@ import (
 const queryTimeout = 30 * time.Second
 
 // errNoBinlog is temporary if the address briefly leads to another server, as in an Aurora failover.
-var errNoBinlog = errors.New("the server has no binlog to archive; check that log_bin is on")
+var errNoBinlog = problem.New("archive.failed", "the server has no binlog to archive; check that log_bin is on")
 
 // candidate is a usable server, with the connection on which it was inspected.
 type candidate struct {

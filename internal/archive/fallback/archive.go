@@ -14,6 +14,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/position"
+	"cdcd/internal/problem"
 	"cdcd/internal/server"
 	"cdcd/source"
 )
@@ -36,7 +37,7 @@ func (a *Archive) BeginSession(ctx context.Context, cfg *archive.Config) {
 	a.Close()
 	a.cfg = cfg
 	if a.opened, a.err = archive.Open(ctx, *cfg); a.err != nil {
-		a.err = fmt.Errorf("%w: %s", archive.ErrUnavailable, a.err.Error())
+		a.err = fmt.Errorf("%w: %w", archive.ErrUnavailable, problem.Quote(a.err))
 	}
 }
 
@@ -102,7 +103,7 @@ func (a *Archive) Explain(ctx context.Context, login source.Config, reread func(
 	a.recordFailure(err)
 	if errors.Is(err, archive.ErrUnknownKey) && reread != nil { // the archiver reloads the keys independently
 		if now, rereadErr := reread(); rereadErr == nil && now.Archive != nil && !slices.Equal(now.Archive.Keys, a.cfg.Keys) {
-			return fmt.Errorf("%w until the changed cdcd.archive.keys is loaded: %s", archive.ErrUnavailable, err.Error())
+			return fmt.Errorf("%w until the changed cdcd.archive.keys is loaded: %w", archive.ErrUnavailable, problem.Quote(err))
 		}
 	}
 	if a.err != nil && errors.Is(err, binlog.ErrPurged) {
@@ -115,7 +116,7 @@ func (a *Archive) Explain(ctx context.Context, login source.Config, reread func(
 	case queryErr != nil:
 		return errors.Join(err, queryErr)
 	case lags:
-		return fmt.Errorf("%w: %w", source.ErrLagging, err)
+		return problem.Kind{Code: "archive.ahead", Retry: problem.Always, Class: problem.Source, Link: problem.ArchiveLink}.Errorf("%w: %w", source.ErrLagging, err)
 	}
 	return fmt.Errorf("%w. Restarting the connector skips these transactions; to publish them instead, first apply them to the server (see cdcd archive cat)", err)
 }

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"cdcd/internal/base/message"
+	"cdcd/internal/problem"
 )
 
 // Differences from Debezium:
@@ -46,6 +47,11 @@ type MatchError struct {
 
 func (e *MatchError) Error() string {
 	return fmt.Sprintf("cannot match regular expression %q: %s", message.Abbreviate(e.Pattern), e.Reason)
+}
+
+// Problem implements [problem.Typed].
+func (*MatchError) Problem() problem.Kind {
+	return problem.Kind{Code: "transform.regexp"}
 }
 
 // CompileRegexp compiles a Java regular expression, and counts it toward the

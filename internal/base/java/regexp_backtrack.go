@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/dlclark/regexp2/v2"
+
+	"cdcd/internal/problem"
 )
 
 // Limits of one backtracking match. docs/reference/limits.md lists the main ones.
@@ -18,7 +20,7 @@ const (
 var (
 	errMatchTimeout    = fmt.Errorf("the match exceeded the time limit of %v; avoid nested repetitions such as (a+)+", matchTimeout)
 	errMatchMemory     = errors.New("the match exceeded the memory limit; repeat a character class instead of a group")
-	errFoldedReference = errors.New("a case-insensitive back-reference is not supported on non-ASCII letters")
+	errFoldedReference = problem.New("transform.regexp", "a case-insensitive back-reference is not supported on non-ASCII letters")
 )
 
 // backtracker matches a pattern with the backtracking engine regexp2.

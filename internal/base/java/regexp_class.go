@@ -10,6 +10,7 @@ import (
 	"unicode/utf16"
 
 	"cdcd/internal/base/message"
+	"cdcd/internal/problem"
 )
 
 // parseClass reads a character class after its "[".
@@ -48,7 +49,7 @@ func (p *regexpParser) parseClass() (runeSet, error) {
 	return set, p.countRanges(set)
 }
 
-var errIntersection = errors.New(`&& in a character class needs characters on both sides; write \& for an ampersand`)
+var errIntersection = problem.New("config.regexp", `&& in a character class needs characters on both sides; write \& for an ampersand`)
 
 // parseUnion reads the items of a class up to "]" or "&&". A "]" that comes first is literal.
 func (p *regexpParser) parseUnion() (runeSet, error) {
@@ -163,7 +164,7 @@ func (p *regexpParser) parseCharacter() (rune, error) {
 }
 
 var (
-	errUnfinishedEscape = errors.New(`ends in an unfinished escape, "\"`)
+	errUnfinishedEscape = problem.New("config.regexp", `ends in an unfinished escape, "\"`)
 
 	octalDigits  = regexp.MustCompile(`\A(?:[0-3][0-7]{2}|[0-7]{1,2})`)
 	hexDigits    = regexp.MustCompile(`\A(?:[[:xdigit:]]{2}|\{[[:xdigit:]]+\})`)

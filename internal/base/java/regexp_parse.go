@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"cdcd/internal/problem"
 )
 
 // Limits of one regular expression.
@@ -373,4 +375,4 @@ func (p *regexpParser) parseQuantifier(body fragment, start atomStart) (fragment
 }
 
 // ErrOpenRepetition means that a "{" starts no valid repetition. Its advice is for [ParseMatcher].
-var ErrOpenRepetition = errors.New(`repetition is not closed; in a comma-separated list, write {n\,m} for {n,m}`)
+var ErrOpenRepetition = problem.New("config.repetition", `repetition is not closed; in a comma-separated list, write {n\,m} for {n,m}`)

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"cdcd/internal/problem"
 )
 
 // Error is a recovered panic. To keep row values out of logs, it omits function arguments from
@@ -68,6 +70,14 @@ func (e *Error) Error() string {
 		return e.aborted.Error() + location
 	}
 	return "internal error: panic: " + e.reason + location + "; this is a bug in cdcd, report it with the stack from the log"
+}
+
+// Problem implements [problem.Typed].
+func (e *Error) Problem() problem.Kind {
+	if e.aborted != nil {
+		return problem.Kind{}
+	}
+	return problem.Kind{Code: "node.panic", Retry: problem.Never, Class: problem.Panic}
 }
 
 // maxFrames limits the length of a stack in the log.

@@ -20,6 +20,8 @@ import (
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/config"
+
+	"cdcd/internal/problem"
 )
 
 // Client calls Secrets Manager, Parameter Store and Glue. It signs the requests itself,
@@ -33,7 +35,7 @@ type Client struct {
 }
 
 // ErrNoRegion reports that neither the configuration nor the instance metadata contains a region.
-var ErrNoRegion = errors.New("cannot determine the AWS region; set AWS_REGION or the region parameter")
+var ErrNoRegion = problem.New("aws.region", "cannot determine the AWS region; set AWS_REGION or the region parameter")
 
 // ResponseError reports a rejected request. It omits the server's message, which may quote the
 // session token.

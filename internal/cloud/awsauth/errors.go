@@ -14,6 +14,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"cdcd/internal/problem"
 )
 
 // Error reports a failure to get credentials. It does not wrap the SDK's error, which may
@@ -24,6 +26,11 @@ type Error struct {
 }
 
 func (e *Error) Error() string { return e.message }
+
+// Problem implements [problem.Typed].
+func (*Error) Problem() problem.Kind {
+	return problem.Kind{Code: "aws.credentials"}
+}
 
 func describeError(err error) *Error {
 	const prefix = "cannot get AWS credentials: "

@@ -11,9 +11,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts/types"
 	"github.com/aws/smithy-go/middleware"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"cdcd/internal/problem"
 )
 
-var errEmptyResponse = errors.New("the response contains no credentials")
+var errEmptyResponse = problem.New("aws.empty-response", "the response contains no credentials")
 
 func addMiddleware(s *middleware.Stack) error {
 	err := s.Initialize.Add(middleware.InitializeMiddlewareFunc("cdcd", handleRequest), middleware.Before)

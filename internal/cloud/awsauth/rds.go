@@ -3,7 +3,6 @@ package awsauth
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -13,6 +12,8 @@ import (
 	"time"
 
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+
+	"cdcd/internal/problem"
 )
 
 // RDSOptions configures IAM database authentication. All fields are optional.
@@ -49,7 +50,7 @@ func (*RDS) String() string { return "AWS IAM" }
 func (r *RDS) SignToken(ctx context.Context, host string, port uint16, user string) (string, error) {
 	token, err := r.sign(ctx, host, port, user)
 	if err != nil {
-		err = errors.New(r.redactor.Replace(err.Error()))
+		err = problem.New(problem.Of(err).Code, r.redactor.Replace(err.Error()))
 	}
 	return token, err
 }
@@ -83,7 +84,7 @@ func (r *RDS) chooseRegion(ctx context.Context, host string) (string, error) {
 	}
 	region, err := HostRegion(ctx, host, r.options.Identity.Profile)
 	if err == nil && region == "" {
-		err = errors.New("cannot determine the AWS region of the database; set driver.iamRegion or AWS_REGION")
+		err = problem.New("aws.region", "cannot determine the AWS region of the database; set driver.iamRegion or AWS_REGION")
 	}
 	return region, err
 }

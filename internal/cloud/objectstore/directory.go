@@ -15,6 +15,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"cdcd/internal/problem"
 )
 
 // directory stores each object as a file. It never creates its root, because a missing root may
@@ -40,6 +42,10 @@ func newDirectory(loc Location) *directory {
 type hungError struct{ key string }
 
 func (hungError) Error() string { return "the filesystem made no progress; check the mount" }
+
+func (hungError) Problem() problem.Kind {
+	return problem.Kind{Code: "large.store"}
+}
 
 // NameHungFile adds the URL of the file or directory to an error that reports a hung filesystem. It
 // returns other errors unchanged. Do not log the result if keys are derived from row values.

@@ -13,6 +13,7 @@ import (
 
 	"cdcd/internal/cloud/awsauth"
 	"cdcd/internal/cloud/objectstore"
+	"cdcd/internal/problem"
 )
 
 const checkAddress = "; check the endpoint, which must not contain the bucket, and the addressing style"
@@ -55,7 +56,7 @@ func (s *store) describeError(ctx context.Context, op objectstore.Operation, err
 	case strings.Contains(cause, "unknown authority"):
 		cause += "; set AWS_CA_BUNDLE to the CA's certificate file"
 	}
-	return s.Annotate(op, errors.New(cause))
+	return s.Annotate(op, problem.New(problem.Of(err).Code, cause))
 }
 
 var permissions = map[objectstore.Operation]string{

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"cdcd/internal/problem"
 )
 
 // httpClient fails requests that make no progress, and does not limit their total time.
@@ -53,6 +55,10 @@ func (c *httpClient) commitTimeout(size int64) time.Duration {
 type stallError struct{ timeout time.Duration }
 
 func (e stallError) Error() string { return "the server made no progress for " + e.timeout.String() }
+
+func (stallError) Problem() problem.Kind {
+	return problem.Kind{Code: "aws.stalled"}
+}
 
 // RetryableError keeps the SDK from multiplying the timeout.
 func (stallError) RetryableError() bool { return false }

@@ -12,13 +12,14 @@ import (
 	"cdcd/event"
 	"cdcd/internal/base/message"
 	"cdcd/internal/position/gtid"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/sink/contract"
 	"cdcd/sink/format"
 )
 
 // ErrBroken means that a contract cannot be published from its table. It is not retryable.
-var ErrBroken = errors.New("a contract does not fit its table")
+var ErrBroken = problem.New("contract.broken", "a contract does not fit its table")
 
 // Tables checks contracts against the current definitions of a tracker.
 //
@@ -34,8 +35,6 @@ type Tables struct {
 	SessionStart event.Position
 	// LoadTables reads definitions from the server. It omits those that are unavailable.
 	LoadTables func(context.Context, []schema.ID) (*schema.Tracker, error)
-	// SetCommand returns the command that sets a table's definition from a transaction onward.
-	SetCommand func(table, group string) string
 }
 
 // CheckAll checks every contract.
@@ -54,10 +53,10 @@ func (t Tables) CheckAll(ctx context.Context) error {
 // CheckDDL checks the contracts whose tables a statement changed. The tracker has applied it.
 func (t Tables) CheckDDL(ctx context.Context, d *event.DDL) error {
 	stop := func(cause error) error {
-		return fmt.Errorf("%w after the statement at %s:%d, GTID %s: %w", ErrBroken, d.Meta.File, d.Meta.Pos, gtid.Of(d.Meta), cause)
+		return problem.Locatef("%w after the statement at %s:%d, GTID %s: %w", ErrBroken, d.Meta.File, d.Meta.Pos, gtid.Of(d.Meta), cause)
 	}
 	if err := t.checkLost(d); err != nil {
-		return stop(err)
+		return problem.Kind{Code: "table.definition"}.Wrap(stop(err)) // the contract needs no edit
 	}
 	violations := t.Encoder.CheckContracts(d.Changes, t.Tracker.Table)
 	switch {
@@ -88,7 +87,11 @@ func (t Tables) checkLost(d *event.DDL) error {
 	for _, ch := range d.Changes {
 		for _, c := range t.Contracts {
 			if ch.Kind == schema.Lost && slices.ContainsFunc(c.Sources, func(s *contract.Source) bool { return s.Matches(ch.ID) }) {
-				return fmt.Errorf("contract %s: the definition of table %s is unknown: %s; set it with %s", c.Topic, ch.ID, ch.Table.Unread, t.SetCommand(ch.ID.String(), d.Meta.Txn.ID()))
+				k := problem.Kind{
+					Code: "table.definition", Subject: c.Topic, Detail: "the definition of table " + ch.ID.String() + " is unknown",
+					Advice: problem.Advise("set it with %s", problem.SetSchema(ch.ID.String(), d.Meta.Txn.ID())),
+				}
+				return k.Errorf("contract %s: the definition of table %s is unknown: %s", c.Topic, ch.ID, ch.Table.Unread)
 			}
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/sink/contract"
 )
@@ -87,7 +88,7 @@ func (h History) Edit(text string, next []*contract.Contract) (History, error) {
 		}
 	}
 	if err := contract.CheckEdit(latest, next); err != nil {
-		return nil, fmt.Errorf("cdcd.contracts is incompatible with a contract that this connector has published: %w", err)
+		return nil, problem.Errorf("contract.incompatible", "cdcd.contracts is incompatible with a contract that this connector has published: %w", err)
 	}
 	return edited, nil
 }

@@ -65,7 +65,10 @@ func TestSetStall_CountedOnce(t *testing.T) {
 		r.SetStall(Sink, nil, at(start+10))
 	}
 	r.SetStall(Source, down, at(50))
-	want := []status.RecentError{{Time: at(60), Count: 1, Message: "source: down"}, {Time: at(40), Count: 2, Message: "sink: down"}}
+	want := []status.RecentError{
+		{Time: at(60), Count: 1, Message: "source: down", Code: "source.unreachable"},
+		{Time: at(40), Count: 2, Message: "sink: down", Code: "kafka.unreachable"},
+	}
 	for range 2 {
 		if got := r.Activity(at(60)).Errors; !slices.Equal(got, want) {
 			t.Errorf("got %v, want %v", got, want)

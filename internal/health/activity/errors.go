@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 )
 
 const (
@@ -23,18 +24,27 @@ const (
 	Sink
 )
 
+// Wrap returns the error of a stall as the status shows it.
+func (s Side) Wrap(err error) error {
+	if s == Source {
+		return problem.Kind{Code: "source.unreachable", Generic: true, Locates: true}.Errorf("source: %w", err)
+	}
+	return problem.Kind{Code: "kafka.unreachable", Generic: true}.Errorf("sink: %w", err)
+}
+
 // stall is a period in which one side retries a request.
 type stall struct {
 	since   time.Time
 	message string // the latest error, or "" if the side is healthy
-	counted bool   // message is in Recorder.errors
+	code    problem.Code
+	counted bool // message is in Recorder.errors
 }
 
 // RecordError records an error that ended a session or prevented a snapshot.
 func (r *Recorder) RecordError(err error, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.addErrorLocked(status.Shorten(err.Error(), maxErrorBytes), 1, now)
+	r.addErrorLocked(problem.Of(err).Code, status.Shorten(err.Error(), maxErrorBytes), 1, now)
 }
 
 // SetStall sets the error that stalls one side, or nil if it has recovered. A stall counts as one
@@ -51,26 +61,27 @@ func (r *Recorder) SetStall(side Side, err error, now time.Time) {
 	if s.message == "" {
 		s.since = now
 	}
-	message := status.Shorten([...]string{Source: "source: ", Sink: "sink: "}[side]+err.Error(), maxErrorBytes)
-	s.message, s.counted = message, s.counted && isSameError(s.message, message)
+	err = side.Wrap(err)
+	message := status.Shorten(err.Error(), maxErrorBytes)
+	s.code, s.message, s.counted = problem.Of(err).Code, message, s.counted && isSameError(s.message, message)
 }
 
 func (r *Recorder) recordStallLocked(s *stall, now time.Time) {
 	switch {
 	case s.counted:
-		r.addErrorLocked(s.message, 0, now)
+		r.addErrorLocked(s.code, s.message, 0, now)
 	case s.message != "" && now.Sub(s.since) >= minStall:
-		r.addErrorLocked(s.message, 1, now)
+		r.addErrorLocked(s.code, s.message, 1, now)
 		s.counted = true
 	}
 }
 
-func (r *Recorder) addErrorLocked(message string, count int, now time.Time) {
+func (r *Recorder) addErrorLocked(code problem.Code, message string, count int, now time.Time) {
 	if i := slices.IndexFunc(r.errors, func(e status.RecentError) bool { return isSameError(e.Message, message) }); i >= 0 {
 		count += r.errors[i].Count
 		r.errors = slices.Delete(r.errors, i, i+1)
 	}
-	r.errors = prepend(r.errors, status.RecentError{Time: now, Count: max(count, 1), Message: message}, maxErrors)
+	r.errors = prepend(r.errors, status.RecentError{Time: now, Count: max(count, 1), Message: message, Code: code}, maxErrors)
 }
 
 func isSameError(a, b string) bool {

@@ -1,22 +1,12 @@
 package humanize
 
-import (
-	"regexp"
-	"strings"
-)
+import "strings"
 
-// leadingContext matches the binlog position, and the other context that would push an error's
-// cause out of a short line.
-var leadingContext = regexp.MustCompile(`^(?:source: )?(?:(?:binlog \S+:\d+|GTID \S+|table \S+|row with key \([^)]*\)|(?:key|value)\.converter|` +
-	`a contract does not fit its table after the statement at \S+|open binlog of \S+ at .*?|connect to \S+ as \S+)[:,] )+`)
-
-// Problem returns an error as one line that starts with the cause. The position and the table move
-// to the end, so that truncation removes them first.
-func Problem(message string) string {
-	line := strings.Join(strings.Fields(message), " ")
-	context := leadingContext.FindString(line)
-	if context == "" {
-		return line
+// Problem returns an error as one line that starts with the cause. The first context bytes, such as a
+// position and a table, move to the end, so that truncation removes them first.
+func Problem(message string, context int) string {
+	if context > 0 && context < len(message) && message[context-1] == ' ' { // a shortened message may end earlier
+		message = message[context:] + " (" + strings.TrimRight(message[:context], ":, ") + ")"
 	}
-	return line[len(context):] + " (" + strings.TrimRight(context, ":, ") + ")"
+	return strings.Join(strings.Fields(message), " ")
 }

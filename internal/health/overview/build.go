@@ -9,6 +9,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 )
 
@@ -71,7 +72,14 @@ func describeNode(v cluster.View, m cluster.Member, connectors int) status.Node 
 	case m.Drained:
 		n.Health, n.State = status.Inactive, "drained"
 	}
-	n.Problems = valueOrZero(v.NodeReports[m.ID]).Problems
+	report := valueOrZero(v.NodeReports[m.ID])
+	n.Problems = report.Problems
+	if len(report.Codes) > 0 && len(report.Codes) <= len(n.Problems) {
+		n.Codes = map[string]problem.Code{}
+		for i, code := range report.Codes {
+			n.Codes[n.Problems[i]] = code
+		}
+	}
 	if len(n.Problems) > 0 && n.Health != status.Failing {
 		n.Health = status.Warning
 	}
@@ -140,7 +148,7 @@ func observe(v cluster.View, name string) observation {
 func (o observation) withOutage(outage status.Outage) observation {
 	o.CommitLagSeconds = max(o.CommitLagSeconds, outage.CommitLagSeconds)
 	if outage.Error != "" {
-		o.Error, o.run.FailedLink, o.run.Planned = outage.Error, outage.FailedLink, false
+		o.Error, o.run.Cause, o.run.FailedLink, o.run.Planned = outage.Error, outage.Cause, outage.FailedLink, false
 	}
 	return o
 }
@@ -167,7 +175,8 @@ func (o observation) isWorking() bool { return o.state == stateRunning || o.stat
 
 func (o observation) summarize() status.Summary {
 	s := status.Summary{Name: o.name, Node: o.Node, State: o.state, Target: o.Target, LagSeconds: o.lag(), SecondsUntilLoss: o.source.SecondsUntilPurge}
-	s.Health, s.Problem = o.assessHealth()
+	health, worst := o.assessHealth()
+	s.Health, s.Problem, s.Cause = health, worst.text, worst.cause
 	if o.source.NeverPurged {
 		s.SecondsUntilLoss = new(math.Inf(1))
 	}

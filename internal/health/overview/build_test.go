@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -10,7 +11,9 @@ import (
 	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 	"cdcd/schema"
+	"cdcd/sink/contract"
 )
 
 type entry = cluster.ConnectorView
@@ -106,10 +109,10 @@ func TestBuild_NoUsableNode(t *testing.T) {
 	v.Connectors["waiting"], v.Members[1].Drained = entry{Target: "running"}, true
 	v.NodeReports = map[string]*status.NodeReport{"n1": {Problems: []string{"disk"}}, "n3": {Problems: []string{"expired"}}}
 	expect(t, "warning", Build(v, time.Now()).Connectors[0].Health)
-	v.NodeReports["n1"].Cordoned = true
+	v.NodeReports["n1"].Cordoned, v.NodeReports["n1"].Codes = true, []problem.Code{"node.storage"}
 	o := Build(v, time.Now())
 	expect(t, "waiting failing", o.Connectors[0].Name, o.Connectors[0].Health)
-	expect(t, "[{n1  0.3 warning leader 0 [disk]} {n2  0.3 inactive drained 1 []} {n3   failing down 0 [expired]}]", o.Nodes)
+	expect(t, "[{n1  0.3 warning leader 0 [disk] map[disk:node.storage]} {n2  0.3 inactive drained 1 [] map[]} {n3   failing down 0 [expired] map[]}]", o.Nodes)
 }
 
 func TestDefinition_Registry(t *testing.T) {
@@ -126,9 +129,10 @@ func TestContracts_States(t *testing.T) {
 	list := func(s *event.Signals) []status.Contract { return observe(viewOf(c), "shop").listContracts(d, s) }
 	expect(t, "[{v1 shop.orders healthy publishing}]", list(nil))
 	expect(t, "backfilling warning", list(running)[0].Text, list(&event.Signals{Backfill: []event.Backfill{b}})[0].Health)
-	c.Phase, c.Error = "failed", "contract v10: other"
+	violations := error(&contract.Violation{Topic: "v10", Message: "other"})
+	c.Phase, c.Error, c.Run.Violations = "failed", "broken", listViolations(violations)
 	expect(t, "failing the connector is failing", list(nil)[0].Health, list(nil)[0].Text)
-	c.Error += "\ncontract v1, field id: missing; add it\ncontract v2: other"
+	c.Run.Violations = listViolations(errors.Join(violations, &contract.Violation{Topic: "v1", Field: "id", Message: "missing", Fix: "add it"}))
 	expect(t, "field id: missing", list(nil)[0].Text)
 	pause(&c)
 	expect(t, "[{v1 shop.orders inactive paused; the backfill is incomplete}]", list(running))

@@ -80,25 +80,12 @@ func joinTables(source *contract.Source) string {
 	return strings.Join(names, " or ")
 }
 
-// findViolation returns the part of an error that concerns a contract, or "".
-func findViolation(message, topic string) string {
-	for line := range strings.Lines(message) {
-		for _, separator := range []string{": ", ", "} {
-			if _, violation, found := strings.Cut(line, "contract "+topic+separator); found {
-				return clip(strings.TrimSpace(violation))
-			}
-		}
-	}
-	return ""
-}
-
 func (o observation) describeContract(topic string, connector status.Health) (status.Health, string) {
 	switch {
 	case o.Target != stateRunning:
 		return status.Inactive, o.Target
 	case connector == status.Failing:
-		violation, _, _ := strings.Cut(findViolation(o.Error, topic), "; ") // the page shows the fix above
-		return status.Failing, cmp.Or(violation, "the connector is failing")
+		return status.Failing, cmp.Or(valueOrZero(o.run.Violations)[topic], "the connector is failing")
 	case !o.isWorking():
 		return status.Unknown, o.state
 	case o.run.Blocking:

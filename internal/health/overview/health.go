@@ -3,12 +3,13 @@ package overview
 import (
 	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	"cdcd/cluster"
 	"cdcd/internal/health/humanize"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
+	"cdcd/internal/problem/frozen"
 )
 
 // The lags above which a connector and its archive need attention.
@@ -17,13 +18,12 @@ const (
 	maxArchiveLag = 5 * time.Minute
 )
 
-const archiveErrorPrefix = "archive: "
-
 // finding is a problem of a connector.
 type finding struct {
 	link   string        // "" if the problem belongs to no known link
 	health status.Health // the link's health
 	text   string
+	cause  problem.Report
 	// isLoss means that changes are lost or may be at any time, which is a failure even while paused.
 	isLoss bool
 	// isBackground means that the connector still publishes.
@@ -31,7 +31,7 @@ type finding struct {
 }
 
 // assessHealth returns the connector's health and the problem that explains it.
-func (o observation) assessHealth() (health status.Health, problem string) {
+func (o observation) assessHealth() (health status.Health, worst finding) {
 	switch {
 	case o.Target != stateRunning:
 		health = status.Inactive
@@ -49,44 +49,44 @@ func (o observation) assessHealth() (health status.Health, problem string) {
 			effect = status.Failing
 		}
 		if rank(effect) < rank(health) {
-			health, problem = effect, f.text
+			health, worst = effect, f
 		}
 	}
-	return health, problem
+	return health, worst
 }
 
 // listFindings returns causes before their symptoms.
 func (o observation) listFindings() (all []finding) {
-	switch {
-	case o.silence != "":
-		all = append(all, finding{health: status.Warning, text: o.silence})
-	case o.state == stateUnassigned && o.isAssignable:
-		all = append(all, finding{health: status.Warning, text: "the connector is not assigned to a node yet"})
-	case o.state == stateUnassigned:
-		all = append(all, finding{health: status.Failing, text: "the connector is not assigned to a node; check that a node is live and not drained"})
-	case o.state == stateFailed, o.state == stateRetrying:
-		all = append(all, finding{link: o.failedLink(), health: status.Failing, text: o.Error})
-	}
-	if o.run.Unlogged != "" {
-		all = append(all, finding{link: status.BinlogLink, health: status.Failing, text: o.run.Unlogged})
-	}
-	all = append(append(all, serverFindings(o.source)...), archiveFindings(o.source.Archive)...)
-	if o.run.LockWait != "" {
-		all = append(all, finding{link: status.BinlogLink, health: status.Warning, text: o.run.LockWait})
-	}
-	for _, text := range []string{o.run.Incomplete, o.run.Throttled, o.run.Hidden} {
+	add := func(link string, health status.Health, code problem.Code, text string) {
 		if text != "" {
-			all = append(all, finding{link: status.TargetLink, health: status.Warning, text: text})
+			all = append(all, finding{link: link, health: health, text: text, cause: problem.Report{Code: code}})
 		}
 	}
+	switch {
+	case o.silence != "":
+		add("", status.Warning, "node.down", o.silence)
+	case o.state == stateUnassigned && o.isAssignable:
+		add("", status.Warning, "cluster.unassigned", "the connector is not assigned to a node yet")
+	case o.state == stateUnassigned:
+		add("", status.Failing, "cluster.unassigned", "the connector is not assigned to a node; check that a node is live and not drained")
+	case o.state == stateFailed, o.state == stateRetrying:
+		link := cmp.Or(o.run.FailedLink, string(frozen.FindLink(o.Error)))
+		all = append(all, finding{link: link, health: status.Failing, text: o.Error, cause: o.run.Cause})
+	}
+	add(status.BinlogLink, status.Failing, o.run.UnloggedCode, o.run.Unlogged)
+	all = append(append(all, serverFindings(o.source)...), archiveFindings(o.source.Archive)...)
+	add(status.BinlogLink, status.Warning, "source.lock-wait", o.run.LockWait)
+	add(status.TargetLink, status.Warning, "mark.present", o.run.Incomplete)
+	add(status.TargetLink, status.Warning, "kafka.throttled", o.run.Throttled)
+	add(status.TargetLink, status.Warning, "hiding.former-name", o.run.Hidden)
 	if lag := valueOrZero(o.lag()); lag > maxLag.Seconds() {
-		all = append(all, finding{link: textIf(o.isTargetStalled(), status.TargetLink), health: status.Warning, text: "the lag is high: the target is " + humanize.Duration(lag) + " behind the database"})
+		add(textIf(o.isTargetStalled(), status.TargetLink), status.Warning, "connector.lag", "the lag is high: the target is "+humanize.Duration(lag)+" behind the database")
 	}
-	if problem := VerificationProblem(o.run.Verification); problem != "" {
-		all = append(all, finding{link: status.TargetLink, health: status.Warning, text: problem})
-	}
+	code, text := describeVerifications(o.run.Verification)
+	add(status.TargetLink, status.Warning, code, text)
 	if o.Marks != nil { // last, because a mark can stay for days and must not hide a new warning
-		all = append(all, finding{link: status.TargetLink, health: status.Warning, text: o.describeMarks()})
+		code, text = o.describeMarks()
+		add(status.TargetLink, status.Warning, code, text)
 	}
 	return all
 }
@@ -97,26 +97,13 @@ func (o observation) isTargetStalled() bool {
 	return o.state == stateRunning && o.Run != nil && o.run.RowsPerSecond == 0 && o.CommitLagSeconds-o.LagSeconds > maxLag.Seconds()
 }
 
-// failedLink falls back to the error's prefix, because earlier releases report no link.
-func (o observation) failedLink() string {
-	switch {
-	case o.run.FailedLink != "":
-		return o.run.FailedLink
-	case strings.HasPrefix(o.Error, "source: "):
-		return status.BinlogLink
-	case strings.HasPrefix(o.Error, "sink: "):
-		return status.TargetLink
-	}
-	return ""
-}
-
 // serverFindings returns the binlog's problems first, because they have a deadline.
 func serverFindings(s cluster.SourceReport) []finding {
 	var binlog, replica []finding
 	for i, text := range s.Warnings {
 		f := finding{link: status.ReplicaLink, health: status.Warning, text: text}
 		if i < len(s.Impacts) {
-			f.link, f.health = s.Impacts[i].Link, s.Impacts[i].Health
+			f.link, f.health, f.cause.Code = s.Impacts[i].Link, s.Impacts[i].Health, s.Impacts[i].Code
 		}
 		if f.link == status.BinlogLink {
 			f.isLoss = f.health == status.Failing
@@ -134,12 +121,15 @@ func archiveFindings(a *cluster.ArchiveReport) []finding {
 	case a == nil:
 		return nil
 	case a.PositionLost:
-		f.isLoss = true
+		f.isLoss, f.cause.Code = true, "archive.loss"
 		f.text = "neither the archive nor the server has a part of the binlog that the connector needs; " + cmp.Or(a.Error, "cdcd archive ls shows the gaps")
 	case a.Error != "", a.State == stateFailed, a.State == stateRetrying, a.State == "full":
-		f.text = archiveErrorPrefix + cmp.Or(a.Error, a.State)
+		f.text, f.cause.Code = "archive: "+cmp.Or(a.Error, a.State), "archive.failed"
+		if a.Code.Area() == "archive" { // the other remedies are for a connector, such as an offset reset
+			f.cause.Code = a.Code
+		}
 	case a.LagSeconds > maxArchiveLag.Seconds():
-		f.health, f.text = status.Warning, "the archive is "+humanize.Duration(a.LagSeconds)+" behind the database"
+		f.health, f.cause.Code, f.text = status.Warning, "archive.lag", "the archive is "+humanize.Duration(a.LagSeconds)+" behind the database"
 	default:
 		return nil
 	}
@@ -153,7 +143,7 @@ func (o observation) listLinks(d Definition) (links []status.Link) {
 		l := status.Link{Name: name, Health: status.Healthy, Text: healthyText}
 		for _, f := range findings {
 			if f.link == name && rank(f.health) < rank(l.Health) {
-				l.Health, l.Text, configured = f.health, f.text, configured || f.health != status.Unknown
+				l.Health, l.Text, l.Code, configured = f.health, f.text, f.cause.Code, configured || f.health != status.Unknown
 			}
 		}
 		if l.Text == "" {

@@ -151,11 +151,12 @@ func (h *History) noteFailure(s status.Summary, now time.Time) {
 	previous := h.failure
 	// Every connector is briefly unassigned when it is created or resumed.
 	isFailing := s.Health == status.Failing && s.State != stateUnassigned
-	h.failure = textIf(isFailing || strings.HasPrefix(s.Problem, archiveErrorPrefix), clip(s.Problem))
+	archiveFails := s.Cause.Code.Area() == "archive" && s.Cause.Code != "archive.lag"
+	h.failure = textIf(isFailing || archiveFails, clip(s.Problem))
 	if h.failure == "" || h.failure == previous {
 		return
 	}
-	e := status.RecentError{Time: now, Count: 1, Node: s.Node, Message: h.failure}
+	e := status.RecentError{Time: now, Count: 1, Node: s.Node, Message: h.failure, Code: s.Cause.Code}
 	if i := indexError(h.Errors, e); i >= 0 {
 		e.Count += h.Errors[i].Count
 	}

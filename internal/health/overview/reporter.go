@@ -3,11 +3,14 @@ package overview
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
 	"cdcd/connector"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 	"cdcd/retry"
 )
 
@@ -19,7 +22,8 @@ const maxNodeProblems = 20
 type Reporter struct {
 	mu       sync.Mutex // guards the fields below, and those of the meters
 	meters   map[string]*meter
-	problems []string // never modified in place
+	problems []string       // never modified in place
+	codes    []problem.Code // like problems
 }
 
 // meter follows one connector from report to report.
@@ -98,14 +102,30 @@ func (m *meter) report() *status.RunReport {
 	from.Millis = min(from.Millis, r.Counter.Millis-status.SampleInterval.Milliseconds())
 	r.RowsPerSecond = rateBetween(from, r.Counter)
 	if m.run.Unlogged != nil {
-		r.Unlogged = clip(m.run.Unlogged.Error())
+		r.Unlogged, r.UnloggedCode = clip(m.run.Unlogged.Error()), problem.Of(m.run.Unlogged).Code
 	}
+	r.Cause, r.Violations = problem.ReportOf(m.run.Reason()), listViolations(m.run.Reason())
+	r.Cause.Subject = "" // it has no limit, and Violations replaces it
 	if s := m.run.Copy; s != nil && countState(s.Count) == stateRunning {
 		r.Snapshot, r.Blocking = new(countProgress(s.Count)), true
 	} else if s := describeIncremental(m.run.State.Signals, m.baselines, m.seen); s != nil && s.State == stateRunning && m.run.Phase == connector.Running {
 		r.Snapshot = new(s.Progress)
 	}
 	return r
+}
+
+// listViolations returns the first problems of the contracts that an error names, or nil.
+func listViolations(err error) *status.Violations {
+	const maxViolations, maxBytes = 8, 256
+	details := problem.Details(err)
+	if len(details) == 0 {
+		return nil
+	}
+	violations := status.Violations{}
+	for _, topic := range slices.Sorted(maps.Keys(details))[:min(len(details), maxViolations)] {
+		violations[topic] = status.Shorten(details[topic], maxBytes)
+	}
+	return &violations
 }
 
 // Activity adds a connector's snapshots to its recorded activity.
@@ -140,22 +160,23 @@ func (r *Reporter) WatchProblems(ctx context.Context, list func() []error) {
 
 func (r *Reporter) setProblems(problems []error) {
 	var texts []string
+	var codes []problem.Code
 	for _, err := range problems[:min(len(problems), maxNodeProblems)] {
-		texts = append(texts, clip(err.Error()))
+		texts, codes = append(texts, clip(err.Error())), append(codes, problem.Of(err).Code)
 	}
 	if more := len(problems) - maxNodeProblems; more > 0 {
 		texts = append(texts, fmt.Sprintf("and %d more; see the node's /readyz", more))
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.problems = texts
+	r.problems, r.codes = texts, codes
 }
 
 // NodeReport returns the node's report, or nil if it would be empty.
 func (r *Reporter) NodeReport(now time.Time) *status.NodeReport {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	report := &status.NodeReport{Problems: r.problems, Ended: map[string]status.RowCounter{}}
+	report := &status.NodeReport{Problems: r.problems, Codes: r.codes, Ended: map[string]status.RowCounter{}}
 	for name, m := range r.meters {
 		if m.ended && m.counter().Rows > 0 && now.Sub(m.seen) < 3*status.SampleInterval {
 			report.Ended[name] = m.counter()

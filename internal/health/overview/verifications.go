@@ -9,6 +9,7 @@ import (
 	"cdcd/internal/base/panics"
 	"cdcd/internal/health/humanize"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/repair"
 )
 
@@ -24,26 +25,31 @@ const minOverdue = 10 * time.Minute
 
 // VerificationProblem returns the warning about a connector's verifications, or "". s may be nil.
 func VerificationProblem(s *status.VerificationSummary) string {
+	_, text := describeVerifications(s)
+	return text
+}
+
+func describeVerifications(s *status.VerificationSummary) (problem.Code, string) {
 	switch {
 	case s == nil:
 	case s.Waiting == 1:
-		return s.Problem
+		return "verify.approval", s.Problem
 	case s.Waiting > 1:
-		return humanize.Plural(s.Waiting, "repair") + " are waiting: " + s.Problem
+		return "verify.approval", humanize.Plural(s.Waiting, "repair") + " are waiting: " + s.Problem
 	case s.Failing > 0:
-		return "verifications are failing (" + humanize.Plural(s.Failing, "topic") + "): " + s.Problem
+		return "verify.failing", "verifications are failing (" + humanize.Plural(s.Failing, "topic") + "): " + s.Problem
 	case s.OverdueSeconds > s.IntervalSeconds && s.OverdueSeconds >= minOverdue.Seconds():
-		return "a scheduled verification is overdue by " + humanize.Duration(s.OverdueSeconds)
+		return "verify.overdue", "a scheduled verification is overdue by " + humanize.Duration(s.OverdueSeconds)
 	}
-	return ""
+	return "", ""
 }
 
 // describeMarks requires a connector with marks.
-func (o observation) describeMarks() string {
+func (o observation) describeMarks() (problem.Code, string) {
 	if valueOrZero(o.run.Verification).Repairing {
-		return humanize.Marks(o.Marks) + "; cdcd is repairing them"
+		return "verify.repairing", humanize.Marks(o.Marks) + "; cdcd is repairing them"
 	}
-	return humanize.Marks(o.Marks)
+	return "mark.present", humanize.Marks(o.Marks)
 }
 
 // verificationCache holds a connector's most urgent verifications.

@@ -37,7 +37,7 @@ func TestBuild_VerificationPrecedesMarks(t *testing.T) {
 		c.Run.Verification = &test.summary
 		c.Marks = &status.MarkSummary{Groups: []status.MarkGroup{{Reason: mark.Values, Count: 1, Newest: make([]status.Mark, 1)}}}
 		s := Build(viewOf(c), time.Now()).Connectors[0]
-		remedy, _ := book.Find(s.Problem)
+		remedy, _ := book.Find(s.Cause.Code, "")
 		if s.Health != status.Warning || !strings.HasPrefix(s.Problem, test.problem) || !strings.Contains(remedy.HTML, test.remedy) {
 			t.Errorf("%+v: %s, %q, remedy %q", test.summary, s.Health, s.Problem, remedy.HTML)
 		}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"cdcd/internal/problem"
+
 	"github.com/goccy/go-yaml"
 )
 
@@ -20,8 +22,9 @@ type section struct {
 }
 
 type entry struct {
-	Match  []string `yaml:"match"`
-	Remedy string   `yaml:"remedy"`
+	Code   problem.Code `yaml:"code"`
+	Match  []string     `yaml:"match"`
+	Remedy string       `yaml:"remedy"`
 }
 
 func parseCatalogue() (sections []section) {
@@ -46,7 +49,11 @@ func Markdown() string {
 			page.WriteString("| message | remedy |\n|---|---|\n")
 		}
 		for _, e := range s.Entries {
-			fmt.Fprintf(&page, "| `%s` | %s |\n", escape(strings.Join(e.Match, "`; `")), escape(e.Remedy))
+			code := ""
+			if e.Code != "" {
+				code = " (code `" + string(e.Code) + "`)"
+			}
+			fmt.Fprintf(&page, "| `%s`%s | %s |\n", escape(strings.Join(e.Match, "`; `")), code, escape(e.Remedy))
 		}
 	}
 	return page.String()

@@ -24,7 +24,8 @@
 - title: Hidden data
   subsection: true
   entries:
-    - match:
+    - code: hiding.exposed
+      match:
         - "hidden data could be published"
       remedy: >-
         Make the named property cover [both names](guides/hiding.md#renames). If the new column holds other data, remove it from the property once the connector runs. To exempt a dropped column from a pattern, start the pattern with a lookahead such as `(?!shop\.users\.ssn$)`.
@@ -32,67 +33,82 @@
 - title: Position errors
   subsection: true
   entries:
-    - match:
+    - code: state.lost
+      match:
         - "the state topic holds no position although"
       remedy: >-
         Check `bootstrap.servers`. If only the state topic was deleted, [resume from raft](guides/runbook.md#resume-from-raft). If the data topics are gone too, recover from a [lost Kafka cluster](guides/disasters.md#lost-kafka-cluster). If they may lack changes, as on a mirror, [rewind](guides/disasters.md#mirrored-kafka-cluster). If raft has no position, [start over](guides/runbook.md#start-over).
-    - match:
+    - code: state.deleted
+      match:
         - "was deleted while in use, so Kafka no longer has"
       remedy: >-
         [Resume from raft](guides/runbook.md#resume-from-raft). Do not kill the daemon, or changes may repeat.
-    - match:
+    - code: state.behind
+      match:
         - "is older than the one in raft"
       remedy: >-
         Kafka was restored, or lost records in an unclean leader election. [Resume from Kafka](guides/runbook.md#resume-from-kafka).
-    - match:
+    - code: state.other-deployment
+      match:
         - "an unknown session has written"
       remedy: >-
         If another deployment has the same `cluster.name` and connector name, stop it, give its connector another name and `topic.prefix`, and [resume from raft](guides/runbook.md#resume-from-raft) here. If the data directory was restored instead, [resume from Kafka](guides/runbook.md#resume-from-kafka).
-    - match:
+    - code: state.foreign
+      match:
         - "the state topic belongs to another cluster"
       remedy: >-
         If it was copied from another Kafka cluster, [rewind to before the mirror's lag](guides/disasters.md#mirrored-kafka-cluster). If `cluster.name` changed, change it back. If another deployment uses this connector name, rename the connector or, if that deployment is retired, [resume from Kafka](guides/runbook.md#resume-from-kafka). Connector names must be unique per Kafka cluster.
-    - match:
+    - code: state.invalid-topic
+      match:
         - "invalid state topic"
       remedy: >-
         The state topic was created manually with the wrong settings. Run the command in the message. If it has several partitions and a position, [replace the state topic](guides/runbook.md#replace-the-state-topic).
-    - match:
+    - code: state.corrupt
+      match:
         - "exceeds the size limit"
         - "another program wrote or modified the record"
       remedy: >-
         A state record is corrupt or not cdcd's. Deny other writers access, and [replace the state topic](guides/runbook.md#replace-the-state-topic).
-    - match:
+    - code: state.needs-transactions
+      match:
         - "the offsets were reset to the position in Kafka"
       remedy: >-
         `--to kafka` conflicts with `exactly.once.support=disabled`. Set it to `required`, or [start over](guides/runbook.md#start-over).
-    - match:
+    - code: state.cannot-set
+      match:
         - "cannot set the connector's state"
       remedy: >-
         `snapshot.mode=recovery` needs a stored position and a completed snapshot, so set `snapshot.mode=initial`. If `cdcd offsets reset` failed, `cdcd offsets show` prints the positions that `--to` can use.
-    - match:
+    - code: position.other-server
+      match:
         - "the server was replaced"
       remedy: >-
         Without GTIDs, a position is valid on only one server, so the connector waits for it. Return to that server, or [start over](guides/runbook.md#start-over).
-    - match:
+    - code: position.purged
+      match:
         - "no longer has this part of its binlog"
       remedy: >-
         Use a server that has this binlog or, as a last resort, [start over](guides/runbook.md#start-over), which skips the missing changes (see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database)). With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. With `snapshot.mode=when_needed`, the connector starts over by itself, but you must still [repair the topics](guides/disasters.md#the-last-step). Raise `binlog_expire_logs_seconds` (RDS and Aurora: `binlog retention hours`) above your longest outage. If you use XA, prepared transactions must also end within that time.
-    - match:
+    - code: position.reassigned
+      match:
         - "now identifies another transaction"
       remedy: >-
         The primary was [restored](guides/disasters.md#restored-database) and has reused GTIDs, so [start over](guides/runbook.md#start-over), which skips the missing changes. With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. If the server certainly has the same transactions, such as a promoted replica that took the old primary's `server_id`, reset `--to` the GTID set in the error instead, and [repair the topics](guides/runbook.md#repair-the-topics).
-    - match:
+    - code: position.restored
+      match:
         - "does not have transactions that were already read"
         - "it has continued without"
         - "its binlog was reset or replaced"
       remedy: >-
         Use a server that has these transactions, or wait for a restored replica to catch up. After a failover, [recover from it](guides/disasters.md#failover-that-lost-transactions). As a last resort, [start over](guides/runbook.md#start-over), which skips the missing changes (see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database)). With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. With `snapshot.mode=when_needed`, the connector starts over by itself, but you must still [repair the topics](guides/disasters.md#the-last-step).
-    - match:
+    - code: position.undone
+      match:
         - "rolled back when first read is now committed"
         - "did not resend the rows of a prepared XA branch"
       remedy: >-
         The server was restored or lost its binlog. [Start over](guides/runbook.md#start-over).
-    - match:
+    - code: position.split
+      match:
         - "cannot resume a split transaction"
         - "rolled back after part of it was published"
       remedy: >-
@@ -101,58 +117,71 @@
 - title: Kafka errors
   subsection: true
   entries:
-    - match:
+    - code: kafka.too-old
+      match:
         - "do not advertise the features required for exactly-once"
       remedy: >-
         Upgrade Kafka, or set `cdcd.transaction.protocol=classic` for [other brokers](internals/exactly-once.md#requirements). `exactly.once.support=requested` or `disabled` delivers at least once.
-    - match:
+    - code: kafka.too-large
+      match:
         - "is larger than max.message.bytes"
         - "Kafka rejected a record of"
       remedy: >-
         Raise the topic's limit, enable compression, set [`cdcd.large.values`](guides/large-values.md), or enable [dead letters](guides/dead-letters.md). Then restart the connector. No part of the transaction is visible. You can [find the row](guides/large-values.md#find-the-row). Kafka itself rejects the record if cdcd cannot read the limit, it was lowered, or the broker recompresses records because the topic's `compression.type` is not `producer`.
-    - match:
+    - code: large.store
+      match:
         - "waiting for the store of large values"
         - "the filesystem made no progress"
       remedy: >-
         The connector resumes when the [store](guides/large-values.md#store) accepts writes. Fix the cause in the message before the binlog expires; `cdcd check --connect` tests the permissions. `cdcd archive` and `cdcd store gc` name the file that hangs.
-    - match:
+    - code: large.chunk-settings
+      match:
         - "cdcd.large.values=chunk requires cleanup.policy=delete"
         - "cdcd.large.values=chunk requires Kafka transactions"
       remedy: >-
         Use `store`, or meet the [requirements](guides/large-values.md#chunk).
-    - match:
+    - code: dead-letter.too-many
+      match:
         - "too many consecutive dead letters"
       remedy: >-
         Fix the cause at the end of the message. To skip the rows, raise [`cdcd.dead.letter.max.consecutive`](guides/dead-letters.md#runs-of-bad-rows).
-    - match:
+    - code: dead-letter.shared-topic
+      match:
         - "is also the dead letter topic"
       remedy: >-
         Choose a `cdcd.dead.letter.topic` that receives no other records.
-    - match:
+    - code: kafka.keyless
+      match:
         - "rejects records without a key"
       remedy: >-
         Give the table a key in `message.key.columns`, or set the topic's `cleanup.policy` to `delete`.
-    - match:
+    - code: kafka.no-topic
+      match:
         - "topic.creation is off"
       remedy: >-
         Create the topic, or set `topic.creation.enable=true`.
-    - match:
+    - code: kafka.oversize
+      match:
         - "exceeds the Kafka transaction timeout"
       remedy: >-
         Raise `producer.override.transaction.timeout.ms` and the brokers' `transaction.max.timeout.ms`. Or set `cdcd.transaction.oversize=split`, so that consumers see such transactions in parts. A slow Kafka cluster can also cause the timeout.
-    - match:
+    - code: large.timeout
+      match:
         - "repeatedly timed out at a large value"
       remedy: >-
         Kafka was available, but did not accept the row within the transaction timeout. Raise `producer.override.transaction.timeout.ms` or the client's quota, or exclude the column. Then restart the connector. `cdcd.large.values=store` sends only a reference to Kafka.
-    - match:
+    - code: kafka.topic-deleted
+      match:
         - "the topic was deleted while in use"
       remedy: >-
         Restart the connector to reread the pending records; with Kafka transactions, cdcd does that itself. The topic's earlier records are lost, so [repair the topics](guides/runbook.md#repair-the-topics).
-    - match:
+    - code: kafka.delivery-timeout
+      match:
         - "delivery timed out"
       remedy: >-
         Repair Kafka, or unset `producer.override.delivery.timeout.ms` to wait indefinitely. The error may appear only once a broker is reachable again.
-    - match:
+    - code: transform.partition
+      match:
         - "chose a negative partition"
         - "chose a partition that does not exist"
       remedy: >-
@@ -161,47 +190,57 @@
 - title: Binlog errors
   subsection: true
   entries:
-    - match:
+    - code: binlog.statement-format
+      match:
         - "was changed in statement format"
         - "was logged in statement format"
         - "may have changed captured tables"
       remedy: >-
         A session used `STATEMENT` or `MIXED` format. If you do not need the table, such as pt-table-checksum's `percona.checksums`, add it to `table.exclude.list`. Otherwise set `binlog_format=ROW` on the server and in all sessions, and [skip the transaction](guides/runbook.md#skip-a-transaction). If the message contains a `GRANT`, first run it and restart the connector, which may be enough. On MariaDB, add history partitions manually instead of with `AUTO`.
-    - match:
+    - code: binlog.incident
+      match:
         - "the server wrote an incident event"
       remedy: >-
         The binlog lacks some changes. [Start over](guides/runbook.md#start-over).
-    - match:
+    - code: binlog.unlogged-writes
+      match:
         - "accepts writes without logging them"
         - "its writes are not logged"
       remedy: >-
         Enable the binlog. Changes that were written without it are missing, so [repair the topics](guides/runbook.md#repair-the-topics).
-    - match:
+    - code: binlog.gtid-mode
+      match:
         - "because gtid_mode was changed"
       remedy: >-
         If the message asks for it, pass the file and offset to `cdcd offsets reset`. Otherwise set the mode back by one step, and restart the connector. If the service forbids that, [start over](guides/runbook.md#start-over).
-    - match:
+    - code: binlog.dump
+      match:
         - "the server cannot send its binlog"
       remedy: >-
         Fix the server error in the message. If the binlog is corrupt or an unread file is lost, use another server or [start over](guides/runbook.md#start-over).
-    - match:
+    - code: binlog.published-rollback
+      match:
         - "rows of a rolled-back transaction were already published"
       remedy: >-
         The transaction included a non-transactional or temporary table. Set `exactly.once.support=required`, and [repair the topics](guides/runbook.md#repair-the-topics). With Pulsar, run the reset in the message, and [snapshot the transaction's tables](guides/runbook.md#snapshot-a-table).
-    - match:
+    - code: binlog.partial-rollback
+      match:
         - "its storage engine is unknown"
         - "was rolled back to a savepoint"
       remedy: >-
         The binlog does not show the outcome. [Skip the transaction](guides/runbook.md#skip-a-transaction). To prevent this, do not mix storage engines or temporary tables in transactions that roll back, or make those with savepoints smaller.
-    - match:
+    - code: binlog.versioned-table
+      match:
         - "is system-versioned by transaction id"
       remedy: >-
         Add the table to `table.exclude.list`. To capture it, run `ALTER TABLE … DROP SYSTEM VERSIONING` while dropping the `ROW START` and `ROW END` columns, then `ADD SYSTEM VERSIONING`, and [start over](guides/runbook.md#start-over).
-    - match:
+    - code: binlog.spill
+      match:
         - "cannot buffer the rows of an uncommitted XA"
       remedy: >-
         Free space in `node.data`.
-    - match:
+    - code: binlog.undecodable
+      match:
         - "event type is not supported"
         - "rows event without its table map"
         - "the rows cannot be decoded"
@@ -213,7 +252,8 @@
 - title: Table and format errors
   subsection: true
   entries:
-    - match:
+    - code: table.definition
+      match:
         - "the table definition is unknown"
         - "the definition of table … is unknown"
         - "the rows do not match"
@@ -221,44 +261,54 @@
         - "unsupported or invalid DDL"
       remedy: >-
         DDL was unparsable or not logged (`sql_log_bin=0`), and cdcd cannot verify the server's current definition. [Set the definition](guides/schema.md#set-a-definition). If the table was dropped, you can exclude it instead.
-    - match:
+    - code: table.definition-denied
+      match:
         - "lacks the privilege to read the table definition"
       remedy: >-
         Run the `GRANT` and restart the connector. It then logs a command that snapshots the earlier rows.
-    - match:
+    - code: registry.refused
+      match:
         - "cannot get a schema id"
       remedy: >-
         The registry rejects or lacks the schema. After `409 Conflict`, relax the subject's [compatibility level](reference/formats.md#schema-evolution) if its consumers can read the new schema. Otherwise check the registry's credentials and mode, and register the schema or enable auto-registration. Then restart the connector.
-    - match:
+    - code: format.protobuf-name
+      match:
         - "is not a valid name in Protobuf"
       remedy: >-
         Set `scrub.invalid.names=true` on the [Protobuf](reference/protobuf.md) converter, or `field.name.adjustment.mode=avro`.
-    - match:
+    - code: format.protobuf-type
+      match:
         - "nested arrays are not supported"
         - "cannot be written in Protobuf"
       remedy: >-
         [Protobuf](reference/protobuf.md) cannot represent a column. Exclude it or, for a `TIME`, choose another `time.precision.mode`.
-    - match:
+    - code: format.partial-row
+      match:
         - "is not in the row image"
       remedy: >-
         A key or NOT NULL column is missing, because `binlog_row_image` is not `FULL`. Set it to `FULL` for all sessions. MariaDB 11.8 and later log generated columns only for inserts, so keep them out of keys and contracts.
-    - match:
+    - code: history.needs-upgrade
+      match:
         - "the state topic has a pruned schema history"
       remedy: >-
         The data directory was restored from before the upgrade. Upgrade all nodes and run `cdcd cluster finalize`. The connector then resumes.
-    - match:
+    - code: history.damaged
+      match:
         - "damaged table definition"
       remedy: >-
         Another program has modified the state topic, and raft lacks the definitions. Delete the state topic, and [start over](guides/runbook.md#start-over).
-    - match:
+    - code: history.pruned
+      match:
         - "of the schema history was pruned"
       remedy: >-
         The stored position is older than the [remaining history](reference/limits.md#schema-history), as after a restore of raft or Kafka. [Resume from Kafka](guides/runbook.md#resume-from-kafka), or [start over](guides/runbook.md#start-over).
-    - match:
+    - code: table.key-labels
+      match:
         - "cannot determine the ENUM or SET labels of a key column"
       remedy: >-
         Different rows would share a key. Restart the connector, which reads the labels again. If it stops at the same change, supply the definition with the real labels, using the `cdcd schema set` command in the error. In a snapshot before MySQL 8.0, add a row with each label that contains `?`, or choose other columns in `message.key.columns`.
-    - match:
+    - code: format.field-name
+      match:
         - "have the same field name"
         - "has two fields named"
         - "have the same Avro name"
@@ -266,7 +316,8 @@
         - "has two attributes named"
       remedy: >-
         Name adjustment or a transform produced the name. Rename or exclude the field, or set `field.name.adjustment.mode=avro_unicode`.
-    - match:
+    - code: registry.rules
+      match:
         - "cannot run rules"
       remedy: >-
         Use another subject. Disabling an encryption rule, in the registry or with `rule.executors.<rule>.disabled=true`, **publishes the fields in plaintext**.
@@ -274,23 +325,28 @@
 - title: Contract errors
   subsection: true
   entries:
-    - match:
+    - code: contract.broken
+      match:
         - "a contract does not fit its table"
       remedy: >-
         Nothing is lost. Edit the contract, as in `from: [old, new]`. If no [compatible edit](reference/contracts.md#edits) exists, revert the statement and restart the connector, or replace the contract with a new topic version. If the error names `the next rows` and no edit fits them, remove the contract until the connector has caught up; consumers keep the rows deleted meanwhile.
-    - match:
+    - code: contract.incompatible
+      match:
         - "is incompatible with a contract that this connector has published"
       remedy: >-
         Restore the previous contract, and publish the change under a new topic.
-    - match:
+    - code: contract.invalid-value
+      match:
         - "the value is invalid for the"
       remedy: >-
         Set `null_if_invalid` on an optional field, or enable [dead letters](guides/dead-letters.md). Then correct the row and snapshot it.
-    - match:
+    - code: contract.shared-topic
+      match:
         - "is also the topic of a contract"
       remedy: >-
         Rename the contract's topic, or route the change topic elsewhere.
-    - match:
+    - code: contract.compacted-stream
+      match:
         - "a stream contract requires cleanup.policy=delete"
       remedy: >-
         Change the topic's policy, or put it in a topic creation group without compaction. Then restart the connector.
@@ -298,63 +354,75 @@
 - title: Transform errors
   subsection: true
   entries:
-    - match:
+    - code: transform.transaction-block
+      match:
         - "cannot use the transaction block here"
       remedy: >-
         Copy the transaction block unchanged to a header or a field, because cdcd fills it in after the transforms.
-    - match:
+    - code: transform.missing-field
+      match:
         - "the record has no field"
         - "is null, but its schema is required"
         - "required field … is null"
       remedy: >-
         Correct the field name or the order of the transforms, or filter out such records first. See the [rules for transforms](reference/transforms.md#errors-that-stop-a-connector).
-    - match:
+    - code: transform.geometry
+      match:
         - "the geometry is not valid WKB"
       remedy: >-
         Exclude the column from the transform.
-    - match:
+    - code: transform.topic-name
+      match:
         - "invalid topic name"
       remedy: >-
         Add a `RegexRouter` or a `Filter`. The error omits a name that may contain a row value; the position identifies the row.
-    - match:
+    - code: expression.unsupported
+      match:
         - "does not support this operation"
       remedy: >-
         The expression may be valid, but is not implemented for these types. Convert the operand, or use another operation.
-    - match:
+    - code: expression.null
+      match:
         - "the receiver is null"
         - "an operand is null"
         - "which GraalJS cannot test for"
       remedy: >-
         A column, `before` or `after` is null. Use `?.` or `?:`, or test for null first. Debezium would fail in the same way.
-    - match:
+    - code: expression.missing-field
+      match:
         - "the record has no such field"
       remedy: >-
         Correct the name, or exclude other tables, heartbeats and schema changes with `topic.regex`.
-    - match:
+    - code: expression.invalid-value
+      match:
         - "not a valid number of the requested type"
         - "the index is out of range"
         - "division by zero"
       remedy: >-
         Add a guard such as `isInteger()` or `size()`. Groovy would fail in the same way.
-    - match:
+    - code: transform.regexp
+      match:
         - "cannot match regular expression"
         - "exceeded the time limit"
         - "exceeded the memory limit"
         - "case-insensitive back-reference"
       remedy: >-
         Simplify the pattern, for example `((?!x).)*` to `(?!.*x).*`. In a signal, this rejects only the signal.
-    - match:
+    - code: transform.date
+      match:
         - "cannot parse with format"
         - "the string does not match"
         - "has an exponent"
         - "time zone name"
       remedy: >-
         Correct the `format` of `TimestampConverter`, or remove the transform.
-    - match:
+    - code: transform.timestamp
+      match:
         - "the record has no timestamp"
       remedy: >-
         Remove `TimestampRouter`, or put it after `EventRouter` with a predicate. Kafka Connect would fail in the same way.
-    - match:
+    - code: transform.type
+      match:
         - "the string as a float"
         - "is not an integer of"
         - "cannot cast"
@@ -369,32 +437,38 @@
   note: |-
     These fail the connector during an initial snapshot. A signalled snapshot is aborted instead, and streaming continues.
   entries:
-    - match:
+    - code: snapshot.no-view
+      match:
         - "no consistent view can be opened"
         - "must block writes briefly"
         - "grant it RELOAD"
         - "rows may take"
       remedy: >-
         If the snapshot cannot lock, grant `RELOAD` and set `snapshot.locking.mode=minimal`, or enable GTIDs. If it may outlast the binlog, raise the retention, or select fewer tables with `snapshot.include.collection.list`. See [locks](guides/snapshots.md#locks).
-    - match:
+    - code: snapshot.unreadable-table
+      match:
         - "cannot parse its definition"
         - "listed in table.include.list or a contract:"
       remedy: >-
         Exclude the table, or run the `GRANT` in the message. To detect and skip a table that does not exist, the snapshot needs `SELECT` on its whole database.
-    - match:
+    - code: snapshot.definition
+      match:
         - "the table's definition differs from the connector's"
       remedy: >-
         None if the snapshot retries after concurrent DDL. Otherwise DDL was not logged: undo it with `sql_log_bin=0` and run it again with logging, or [set the definition](guides/schema.md#set-a-definition). Then request the snapshot again.
-    - match:
+    - code: snapshot.truncated
+      match:
         - "the server truncated a value"
         - "returned an empty JSON document"
       remedy: >-
         Raise the named variable with `SET GLOBAL`.
-    - match:
+    - code: snapshot.select
+      match:
         - "the user-defined SELECT statement failed"
       remedy: >-
         Correct `snapshot.select.statement.overrides`. The message contains the error code and the missing column or invalid line. It omits the server's text, which may quote values.
-    - match:
+    - code: snapshot.table-missing
+      match:
         - "the table was dropped or renamed during the snapshot, or its definition is unknown"
       remedy: >-
         The blocking snapshot has read its other tables. If this table still exists, [snapshot it](guides/runbook.md#snapshot-a-table) again.
@@ -402,32 +476,43 @@
 - title: Configuration errors
   subsection: true
   entries:
-    - match:
+    - code: source.cleartext
+      match:
         - "would expose the password on the network"
       remedy: >-
         `caching_sha2_password` or `mysql_clear_password` is used without TLS. Set `database.ssl.mode` to `required`, or preferably `verify_ca` or `verify_identity` (MariaDB: `trust`, `verify-ca` or `verify-full`). On a trusted network, `caching_sha2_password` also works with `driver.allowPublicKeyRetrieval=true`.
-    - match:
+    - code: source.protocol
+      match:
         - "cannot parse the server's response"
         - "malformed result set"
       remedy: >-
         Correct `database.port`, or bypass a proxy that alters the traffic.
-    - match:
+    - code: source.statement
+      match:
         - "the server rejected a statement"
         - "heartbeat.action.query: the server rejected"
       remedy: >-
         Depending on the error code, correct the property's SQL or grant the privilege.
-    - match:
+    - code: config.property-name
+      match:
+        - "is an unknown property"
+      remedy: >-
+        Correct the name of the Kafka or Pulsar property, or remove it.
+    - code: config.literal
+      match:
         - "the literal contains an invalid date"
         - "the literal is nested too deeply"
         - "the literal mixes dates"
       remedy: >-
         cdcd cannot reproduce the type that `InsertHeader` infers. Start `value.literal` with a letter to make it a string.
-    - match:
+    - code: config.regexp
+      match:
         - "needs characters on both sides"
         - "ends in an unfinished escape"
       remedy: >-
         Correct the regular expression. Double each backslash in JSON and properties files.
-    - match:
+    - code: config.expression
+      match:
         - "cannot parse the expression at character"
       remedy: >-
         Correct or simplify the expression at that character. cdcd runs only a [subset of Groovy and JavaScript](reference/transforms.md#expressions).
@@ -435,20 +520,24 @@
         - "exceeds the limit"
       remedy: >-
         Shorten or split the input to fit the [limit](reference/limits.md). A pipe needs a writer.
-    - match:
+    - code: config.keystore-password
+      match:
         - "its password is wrong"
         - "cannot be opened without a password"
       remedy: >-
         Set the store's password, such as `database.ssl.truststore.password`.
-    - match:
+    - code: config.keystore-key
+      match:
         - "has no private key"
       remedy: >-
         Use a store in which `keytool -list` shows a `PrivateKeyEntry`, or omit the key store.
-    - match:
+    - code: config.sealed
+      match:
         - "the sealed value does not open"
       remedy: >-
         Set the same [`cluster.secret`](guides/cluster.md#configuration-errors) as on the node that stored the configuration.
-    - match:
+    - code: config.key-compatibility
+      match:
         - "cannot keep the record key encoding of cdcd 0.2"
       remedy: >-
         Undo the change, or [switch to Debezium's keys](guides/upgrade.md#keys-after-an-upgrade).
@@ -460,19 +549,22 @@
 
     After an unclean exit, the node [isolates the responsible connector](guides/troubleshooting.md#the-process-keeps-crashing) or archiver. Those that were starting run one at a time, at most five minutes apart. Each node counts its own three attempts. A resume, restart, pause or new configuration resets the count; restarting the node does not.
   entries:
-    - match:
+    - code: node.panic
+      match:
         - "internal error: panic"
         - "cannot load the connector's configuration"
         - "HTTP request failed"
         - "the check of the database server failed"
       remedy: >-
         Report the bug with the log entry. If it names a table, exclude the table or remove its transforms, and restart the connector.
-    - match:
+    - code: node.crash-suspected
+      match:
         - "an earlier process exited uncleanly"
         - "waiting for another connector to catch up"
       remedy: >-
         Wait for the connector's turn.
-    - match:
+    - code: node.crash-loop
+      match:
         - "the process exited uncleanly … times while this connector was starting"
         - "not starting a connector that may crash the process"
       remedy: >-
@@ -495,68 +587,81 @@
 - title: Database and secrets
   subsection: true
   entries:
-    - match:
+    - code: source.unreachable
+      match:
         - "connect to … as …:"
         - "open binlog of"
         - "source: …"
       remedy: >-
         Check that the database is running, and that this node can reach `database.hostname` and `database.port`.
-    - match:
+    - code: source.no-rsa-key
+      match:
         - "neither TLS nor an RSA key"
       remedy: >-
         `sha256_password` and `caching_sha2_password` need TLS or an RSA key. Enable TLS on the server, or switch the account to `mysql_native_password`.
-    - match:
+    - code: source.iam
+      match:
         - "cannot create an IAM token"
         - "the server rejected the IAM token"
       remedy: >-
         Check the node's AWS credentials, region and clock. The account must use `AWSAuthenticationPlugin`, the policy must allow `rds-db:connect`, and `database.hostname` or `driver.iamHost` must be the RDS endpoint. See the [IAM setup](guides/cloud.md#iam-logins).
-    - match:
+    - code: source.login
+      match:
         - "login refused"
         - "denied access to the account"
       remedy: >-
         Check the password, the account's lock and its allowed hosts. References such as `${file:…}` are reread.
-    - match:
+    - code: source.tls
+      match:
         - "no TLS connection"
         - "during the TLS handshake"
       remedy: >-
         Check the server's TLS support and certificate. A server restart or a proxy can also cut the connection.
-    - match:
+    - code: source.refused
+      match:
         - "the server rejected the connection"
         - "currently rejects requests"
       remedy: >-
         The server is starting, in offline mode or at a connection limit.
-    - match:
+    - code: source.server-id
+      match:
         - "another replica uses the same server id"
         - "Waiting until the id is free"
       remedy: >-
         Change `database.server.id`, or stop the other replica or connector. A disconnected connector waits while the server lists that replica, which on MariaDB requires `REPLICATION MASTER ADMIN`. Otherwise it reconnects after a delay of up to five minutes, which disconnects the other replica.
-    - match:
+    - code: source.lock-timeout
+      match:
         - "end the statement that holds the lock"
       remedy: >-
         A long statement blocks the initial snapshot's [lock](guides/snapshots.md#locks). Each attempt blocks writes, so they are one to five minutes apart.
-    - match:
+    - code: source.connection-lost
+      match:
         - "timed out waiting for the server"
         - "binlog connection lost"
         - "cannot reconnect to the binlog"
         - "lost in the middle of a transaction"
       remedy: >-
         Check the database server and the network.
-    - match:
+    - code: secret.unavailable
+      match:
         - "the secret provider is unavailable"
         - "reading the configuration's secrets"
       remedy: >-
         Check the [provider](guides/secrets.md) and its token, or the program. Reading the secrets is normal at startup.
-    - match:
+    - code: secret.reload
+      match:
         - "cannot reload the configuration"
         - "cannot reload the rejected credentials"
       remedy: >-
         Restore the referenced file, variable or secret store.
-    - match:
+    - code: failover.leaving
+      match:
         - "leaving the server"
         - "failing over to another server"
       remedy: >-
         The connector [moves to another server](guides/replica.md#server-failover). Repair the one that it left.
-    - match:
+    - code: failover.no-candidate
+      match:
         - "no server in database.hostname is a candidate"
         - "no server that is ahead is a candidate"
         - "missing GTIDs"
@@ -570,60 +675,72 @@
         - "ignoring errant transactions that were classified in the archive"
       remedy: >-
         The archive does not show which uncaptured tables they changed. If the connector has since snapshotted a new table on that replica, [repair its topic](guides/runbook.md#repair-the-topics).
-    - match:
+    - code: failover.unsuitable
+      match:
         - "database.hostname requires GTIDs"
         - "does not log all captured tables"
         - "cannot log in to a server of the list"
         - "a server of the list has a problem"
       remedy: >-
         Correct that server's [settings](guides/replica.md#settings) or account, or remove it from the list. If the stored position has no GTIDs, list only its server, and set a GTID position with `cdcd offsets reset`.
-    - match:
+    - code: source.short-binlog
+      match:
         - "the binlog ends before the position that the server has reported"
       remedy: >-
         The binlog was reset during a search, or the server's disk has stalled.
-    - match:
+    - code: source.lagging
+      match:
         - "now points to a different server"
         - "has not yet applied transactions"
       remedy: >-
         After a failover, check that the new server is replicating. If the transactions are lost, [recover from the failover](guides/disasters.md#failover-that-lost-transactions).
-    - match:
+    - code: source.galera-node
+      match:
         - "the position is from another Galera node"
       remedy: >-
         Each node numbers its transactions itself, so a move could skip changes. Route `database.hostname` to the previous node. If that node or its binlog is lost, [start over](guides/runbook.md#start-over). To allow moves, see [Galera](guides/replica.md#galera). If the error names a GTID `outside wsrep_gtid_domain_id`, the node has local writes or an [old domain](guides/replica.md#galera).
-    - match:
+    - code: source.position-mismatch
+      match:
         - "no longer matches the position"
         - "which may have been reset"
       remedy: >-
         The binlog was reset, replaced or purged, so the connector resumes by GTID. If `I/O error reading log event` repeats, check the server's disk.
-    - match:
+    - code: source.uncommitted
+      match:
         - "the server has logged transactions that it has not committed yet"
       remedy: >-
         A commit waits for a semisynchronous replica. Restore that replica; the connector retries.
-    - match:
+    - code: source.reloading
+      match:
         - "it has no GTIDs yet"
       remedy: >-
         Finish reloading the replica, including `SET GLOBAL gtid_purged`.
-    - match:
+    - code: source.repeated
+      match:
         - "sent a transaction that was already read"
       remedy: >-
         A MariaDB session set `gtid_seq_no`. If the transaction is new, stop the connector, and pass its file and offset to `cdcd offsets reset`.
-    - match:
+    - code: snapshot.restarted
+      match:
         - "dropped or truncated during the snapshot"
         - "reached its maximum age"
         - "which concurrent changes the snapshot contains"
       remedy: >-
         The snapshot continues with a new view. Avoid DDL until it completes.
-    - match:
+    - code: table.reloaded
+      match:
         - "definition was requested from the server"
         - "changed while their definitions were read"
       remedy: >-
         cdcd reloads definitions after DDL. If a first start keeps retrying, pause DDL on the captured tables until it succeeds.
-    - match:
+    - code: binlog.rollback
+      match:
         - "discarding its rows"
         - "the server crashed while writing"
       remedy: >-
         None. The uncommitted rows are aborted in Kafka.
-    - match:
+    - code: signal.position
+      match:
         - "restarting after a set-binlog-position"
         - "a signal requested a new"
         - "binlog position from a signal"
@@ -634,7 +751,8 @@
 - title: Kafka, registry and cluster
   subsection: true
   entries:
-    - match:
+    - code: kafka.unreachable
+      match:
         - "sink: …"
         - "for transactional id …:"
       remedy: >-
@@ -647,32 +765,39 @@
         - "a consumer quota is too low"
       remedy: >-
         A consumer with that quota would stop at the first full batch. Apply the suggested batch size, or raise the quota. Batches that are already written keep their size.
-    - match:
+    - code: kafka.throttled
+      match:
         - "Kafka is throttling"
       remedy: >-
         Raise the user's or client id's [quota](https://kafka.apache.org/documentation/#design_quotas) if the commit lag grows. `pause` is the broker's requested delay. A new quota applies after it, or after a restart of the connector.
-    - match:
+    - code: kafka.empty-response
+      match:
         - "the broker returned an empty response"
       remedy: >-
         The client's `consumer_byte_rate` is too low for the topic's batches. Raise it.
-    - match:
+    - code: kafka.throttled-transaction
+      match:
         - "the Kafka transaction timed out while a quota throttled the producer"
       remedy: >-
         Retried with smaller transactions. If it repeats, one source transaction is too large for the quota: raise that, or set `cdcd.transaction.oversize=split`.
-    - match:
+    - code: kafka.acl
+      match:
         - "needs the ACL"
       remedy: >-
         Grant the [ACLs](guides/production.md#kafka-acls).
-    - match:
+    - code: kafka.transaction-timeout
+      match:
         - "transaction.timeout.ms exceeds"
       remedy: >-
         Lower `producer.override.transaction.timeout.ms`, or raise the brokers' `transaction.max.timeout.ms`.
-    - match:
+    - code: aws.credentials
+      match:
         - "no AWS credentials found"
         - "cannot get AWS credentials"
       remedy: >-
         Set `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, select a profile, or attach a role to the instance or pod. A container needs a metadata hop limit of 2.
-    - match:
+    - code: aws.region
+      match:
         - "cannot determine the AWS region"
       remedy: >-
         Set `AWS_REGION`, and restart the node.
@@ -680,23 +805,28 @@
         - "cannot read schema versions in"
       remedy: >-
         Allow `glue:GetSchemaVersion` with `"Resource": "*"` in the IAM policy.
-    - match:
+    - code: kafka.closed-connection
+      match:
         - "closed the connection without responding"
       remedy: >-
         Make `security.protocol` match the TLS and SASL settings of the broker's listener.
-    - match:
+    - code: kafka.clock
+      match:
         - "clock is ahead of Kafka's"
       remedy: >-
         Kafka 4 allows one hour. Correct the clock, and the buffered records get new timestamps.
-    - match:
+    - code: kafka.coordinator
+      match:
         - "cannot create or load the topic __transaction_state"
       remedy: >-
         On a single broker, set `transaction.state.log.replication.factor` and `transaction.state.log.min.isr` to 1, and restart the broker.
-    - match:
+    - code: aws.stalled
+      match:
         - "the server made no progress for"
       remedy: >-
         The object store stopped responding. Check it and the network; cdcd retries.
-    - match:
+    - code: aws.empty-response
+      match:
         - "the response contains no credentials"
       remedy: >-
         Check `AWS_ENDPOINT_URL_STS`, `AWS_CONTAINER_CREDENTIALS_FULL_URI` and the proxy.
@@ -704,52 +834,64 @@
         - "cannot renew the Kerberos ticket"
       remedy: >-
         cdcd uses the current ticket until it expires. Restore the KDC, or replace the keytab.
-    - match:
+    - code: kerberos.unreachable
+      match:
         - "cannot reach a KDC over TCP"
       remedy: >-
         cdcd has no valid Kerberos ticket. Check `kdc` in `krb5.conf`, and TCP port 88.
-    - match:
+    - code: oauth.refused
+      match:
         - "the identity provider rejected the login"
       remedy: >-
         Correct the token URL, client id, secret or scope. On AWS, the role must trust the token or the source identity.
-    - match:
+    - code: kafka.request-size
+      match:
         - "on a request of … bytes"
       remedy: >-
         The broker closes connections on oversized requests, so cdcd tries smaller ones. For Azure Event Hubs (1,046,528 bytes), set `producer.override.max.request.size=1000000` and `producer.override.batch.size=900000`.
-    - match:
+    - code: kafka.unknown-outcome
+      match:
         - "must restart to determine the outcome"
       remedy: >-
         A response was lost. Check for a second deployment or slow brokers.
-    - match:
+    - code: kafka.paused-transaction
+      match:
         - "the rest of the source transaction did not arrive"
       remedy: >-
         The server or node stalled during a split transaction. Raise `producer.override.transaction.timeout.ms`.
-    - match:
+    - code: kafka.open-transaction
+      match:
         - "another producer has an open transaction"
       remedy: >-
         The previous owner crashed; wait for its transaction timeout. If the error remains, [end the hanging transaction](guides/runbook.md#end-a-hanging-transaction). Do not abort it, because it may be committed.
-    - match:
+    - code: registry.unavailable
+      match:
         - "is unavailable for subject"
       remedy: >-
         Check the registry, `schema.registry.url`, the identity provider and the [proxy](reference/formats.md#proxies-and-redirects).
-    - match:
+    - code: registry.url
+      match:
         - "URL has an @ after the host"
       remedy: >-
         Write `%2F` for `/` in the password, or use `basic.auth.user.info`.
-    - match:
+    - code: upgrade.contracts
+      match:
         - "cdcd.contracts requires release 0.3 on all nodes"
       remedy: >-
         Finalize the upgrade, because an older node ignores contracts. The connector then starts and backfills them.
-    - match:
+    - code: upgrade.revisions
+      match:
         - "requires release 0.2 on all nodes"
       remedy: >-
         Finalize the upgrade, because a rollback would lose the [revisions](reference/revisions.md).
-    - match:
+    - code: cluster.unavailable
+      match:
         - "the cluster is unavailable"
         - "cannot confirm that the connector is assigned"
       remedy: >-
         The node has [no leader](#cluster-problems). A skipped `heartbeat.action.query` runs with the next heartbeat.
-    - match:
+    - code: cluster.reassigned
+      match:
         - "a newer session owns"
         - "has been reassigned"
         - "is not placed on this node"
@@ -758,7 +900,8 @@
         - "a later commit is already stored"
       remedy: >-
         None. Another node or a newer session runs the connector.
-    - match:
+    - code: kafka.topic-check
+      match:
         - "check whether the topics have records"
       remedy: >-
         A partition or broker is unavailable.
@@ -769,7 +912,8 @@
 
     These findings prevent a connector from running:
   entries:
-    - match:
+    - code: server.settings
+      match:
         - "but connector.class is for"
         - "has no server_id"
         - "is the server's own id"
@@ -777,11 +921,13 @@
         - "but ROW is required"
       remedy: >-
         Correct the [settings](guides/database.md), and restart the connector if it has failed. During an Aurora failover, the error passes by itself.
-    - match:
+    - code: server.privileges
+      match:
         - "lacks …, which is required to"
       remedy: >-
         Run the `GRANT` in the message, and restart the connector if it has failed. See the required [privileges](guides/database.md).
-    - match:
+    - code: server.binlog-files
+      match:
         - "requires binlog files"
       remedy: >-
         MariaDB 12.3 or later uses `binlog_storage_engine=innodb`. Change that, restart the server and [start over](guides/runbook.md#start-over).
@@ -795,11 +941,13 @@
         - "binlog position cannot be read from"
       remedy: >-
         The state topic is unavailable or [invalid](#position-errors).
-    - match:
+    - code: config.topic-group
+      match:
         - "cannot evaluate topic creation group"
       remedy: >-
         Simplify the group's regular expressions.
-    - match:
+    - code: config.repetition
+      match:
         - "repetition is not closed"
       remedy: >-
         A comma in `{n,m}` has split a list of regular expressions. Rewrite it as the message shows.
@@ -811,7 +959,8 @@
         - "all writes will fail"
       remedy: >-
         Lower `min.insync.replicas`, or add replicas.
-    - match:
+    - code: registry.unusable
+      match:
         - "the schema registry at … cannot be used"
       remedy: >-
         Check the registry and the credentials.
@@ -837,7 +986,8 @@
         - "but the connector's position has none"
       remedy: >-
         A database failover stops the connector. See [how to enable GTIDs](guides/database.md#enable-gtids).
-    - match:
+    - code: server.galera-gtids
+      match:
         - "GTIDs differ between Galera nodes"
       remedy: >-
         The connector cannot change nodes. See [Galera](guides/replica.md#galera).
@@ -845,7 +995,8 @@
         - "binlog_expire_logs_seconds is 0"
       remedy: >-
         Azure then purges each binlog file as soon as no reader has it open. Set the server parameter to 259200 or more.
-    - match:
+    - code: retention.unknown
+      match:
         - "the binlog retention is unknown"
         - "no database flag sets the binlog retention"
       remedy: >-
@@ -895,52 +1046,64 @@
   note: |-
     These warnings come from the [periodic check](guides/replica.md#monitoring), and do not stop the connector.
   entries:
-    - match:
+    - code: replication.stopped
+      match:
         - "replication is not running on"
       remedy: >-
         Fix the error in `SHOW REPLICA STATUS`, and run `START REPLICA`. On a former replica, run `RESET REPLICA ALL`.
-    - match:
+    - code: replication.detached
+      match:
         - "does not receive the changes of its group"
       remedy: >-
         Restore the member's network, and let it rejoin: run `START GROUP_REPLICATION`, or restart the Galera node. On a former member, remove `group_replication_group_name`. Nothing is lost, unless the member rejoins by a clone or a full state transfer, which discards its binlog.
-    - match:
+    - code: failover.no-standby
+      match:
         - "no other server in database.hostname could take over"
       remedy: >-
         The connector works, but could not fail over. The message has the reason for each server. For `missing GTIDs`, check replication, and look for [writes on a replica](guides/replica.md#writes-on-a-replica).
-    - match:
+    - code: replication.lag
+      match:
         - "replication lags on"
       remedy: >-
         Check the replica's load and locks. Nothing is lost.
-    - match:
+    - code: replication.delay
+      match:
         - "has a configured delay of"
       remedy: >-
         None, if consumers can tolerate the `SOURCE_DELAY`.
-    - match:
+    - code: replication.filter
+      match:
         - "excludes captured tables"
       remedy: >-
         Remove the filter, reload the tables on the replica and [repair the topics](guides/runbook.md#repair-the-topics), or stop capturing them.
-    - match:
+    - code: replication.no-channel
+      match:
         - "has no replication channel"
       remedy: >-
         Configure replication, or [change servers](guides/replica.md#changing-servers).
-    - match:
+    - code: replication.unlogged
+      match:
         - "so replicated changes are not published"
       remedy: >-
         Enable `log_replica_updates` and restart the server, or capture the source. Then [repair the topics](guides/runbook.md#repair-the-topics), because the unlogged changes are lost.
-    - match:
+    - code: retention.at-risk
+      match:
         - "the server may purge"
         - "the binlog files that the connector needs take"
       remedy: >-
         Resume or repair the connector before [unread changes are lost](guides/replica.md#time-until-the-binlog-is-purged). Raise the retention to gain time.
-    - match:
+    - code: retention.archive-unreadable
+      match:
         - "and the archive cannot be read"
       remedy: >-
         Do not reset the offsets: the changes may be intact. Restore the [archive's](#binlog-archive) store, key or segment, and restart the connector.
-    - match:
+    - code: retention.purged
+      match:
         - "no longer has the binlog after the connector's position"
       remedy: >-
         Change to a server that has it, or [skip the purged part](guides/disasters.md#purged-binlog).
-    - match:
+    - code: server.check-failed
+      match:
         - "cannot check replication"
         - "cannot read 'binlog retention hours'"
       remedy: >-
@@ -950,17 +1113,20 @@
   note: |-
     The [archiver](guides/archive.md) retries every error, at most ten minutes apart. Restarting the connector retries immediately.
   entries:
-    - match:
+    - code: archive.failed
+      match:
         - "the binlog is not being archived"
         - "no binlog to archive"
         - "archive: …"
       remedy: >-
         The archiver retries by itself. Fix the cause in the error before the server purges its binlog.
-    - match:
+    - code: archive.lag
+      match:
         - "the archive is … behind the database"
       remedy: >-
         Check the store's throughput, and keep the server's binlog until the archiver catches up.
-    - match:
+    - code: archive.key-file
+      match:
         - "the archive key file … is damaged"
       remedy: >-
         Restore the file. The existing segments cannot be read without this key.
@@ -968,11 +1134,13 @@
         - "the binlog archiver panicked"
       remedy: >-
         This is a bug; report it with the stack. The archiver restarts.
-    - match:
+    - code: archive.no-leader
+      match:
         - "the archiver cannot reach the cluster's leader"
       remedy: >-
         Archiving needs a raft quorum. Start the missing nodes.
-    - match:
+    - code: archive.not-shared
+      match:
         - "the cluster has several nodes, which share neither the default archive directory nor the generated key"
       remedy: >-
         Copy `archive` from `node.data` to a shared store. Set `cdcd.archive.store.url`, and put the content of `archive.key` into `cdcd.archive.keys`.
@@ -992,19 +1160,23 @@
         - "the server no longer has the binlog that the archive needs next; archiving resumes after a gap"
       remedy: >-
         The binlog was purged or reset before it was archived. No change is lost if the connector has passed the gap, but a rewind cannot cross it.
-    - match:
+    - code: archive.loss
+      match:
         - "neither the archive nor the server has a part of the binlog that the connector needs"
       remedy: >-
         The connector will stop at the gap. If the archive's error names a key or segment, restore it. Otherwise use a server that has this part, or [start over](guides/runbook.md#start-over).
-    - match:
+    - code: archive.reloading
+      match:
         - "the server's binlog was reset and has no GTIDs yet; the archiver waits for gtid_purged or the first transaction"
       remedy: >-
         Finish restoring the server.
-    - match:
+    - code: archive.full
+      match:
         - "the binlog archive has reached cdcd.archive.retention.bytes, and no segment can be deleted"
       remedy: >-
         Raise the limit, or let the connector catch up. Archiving resumes by itself.
-    - match:
+    - code: archive.disk-full
+      match:
         - "the binlog archive must leave 10% of its disk free"
       remedy: >-
         Free space, or lower `cdcd.archive.retention.ms`. Archiving resumes by itself.
@@ -1012,11 +1184,13 @@
         - "cannot delete expired segments of the binlog archive"
       remedy: >-
         Allow deletions in the store. Archiving continues until a size limit is reached.
-    - match:
+    - code: archive.unreadable
+      match:
         - "cannot read the purged binlog from the archive"
       remedy: >-
         Only the archive has the next changes, and a segment is damaged, missing or encrypted with an unknown key. The error names the segment and the range. Restore the segment or add its key to `cdcd.archive.keys`, run `cdcd archive verify`, and restart the connector. Otherwise [start over](guides/runbook.md#start-over).
-    - match:
+    - code: archive.ahead
+      match:
         - "the binlog archive contains transactions that the server does not have"
       remedy: >-
         A failover or reload lost the named transactions. They were not published. The connector retries if the server is a running replica. To publish them, apply them to the server with their GTIDs and restart the connector. To continue without them, only restart it. If it stops again, purged transactions follow them: commit empty transactions with those GTIDs, which publishes them, and [repair the topics](guides/runbook.md#repair-the-topics).
@@ -1040,25 +1214,30 @@
         - "cannot check whether the archive's store has changed"
       remedy: >-
         Archiving continues. Check that `node.data` is writable and that the store can be listed.
-    - match:
+    - code: archive.not-archived
+      match:
         - "the binlog archive does not contain the changes after the position"
       remedy: >-
         The position is before the archive's start or at its end. Run `cdcd archive ls`. If the message names a segment that was deleted by mistake, restore it. Otherwise [start over](guides/runbook.md#start-over).
-    - match:
+    - code: archive.ambiguous
+      match:
         - "the position occurs more than once in the binlog archive"
       remedy: >-
         A binlog reset or another server repeated the position. If the server was restored from a backup of that position, [reset the offsets](guides/runbook.md#resetting-offsets) to the `file:offset` at which the next range of `cdcd archive ls` starts. Otherwise choose another position or a time, or [start over](guides/runbook.md#start-over).
-    - match:
+    - code: archive.gap
+      match:
         - "the binlog archive has a gap"
       remedy: >-
         The named segment is missing or unreadable, or the range was never archived. Run `cdcd archive verify`. Restore the segment or its key and restart the connector. Otherwise [skip the missing changes](guides/disasters.md#purged-binlog).
-    - match:
+    - code: archive.damaged
+      match:
         - "the segment is damaged"
         - "is missing; restore it from a backup"
         - "are missing; restore them from a backup"
       remedy: >-
         Restore the named segments under their original names, and run `cdcd archive verify`.
-    - match:
+    - code: archive.expired
+      match:
         - "segment …, which has expired or is missing"
       remedy: >-
         The archive starts after the position. Restore that segment and the earlier ones, and restart the connector. Otherwise [start over](guides/runbook.md#start-over); `when_needed` does not.
@@ -1066,33 +1245,40 @@
         - "cannot check the binlog archive for an incident event"
       remedy: >-
         The connector resumed on MariaDB by GTIDs without this check. Run `cdcd archive verify`. If the server wrote an incident event at that position, [repair the topics](guides/runbook.md#repair-the-topics).
-    - match:
+    - code: archive.unknown-key
+      match:
         - "unknown archive key"
       remedy: >-
         Add the segment's key to `cdcd.archive.keys`, or restore `archive.key` in `node.data`.
-    - match:
+    - code: archive.version
+      match:
         - "unsupported segment version"
       remedy: >-
         Upgrade this node. If no newer release has run, the segment is damaged.
-    - match:
+    - code: archive.unavailable
+      match:
         - "the archive store is unavailable"
         - "the list of segments keeps changing"
       remedy: >-
         cdcd retries. Check the store's address, credentials and free space.
-    - match:
+    - code: archive.empty
+      match:
         - "the binlog archive is empty"
       remedy: >-
         Check the store's URL, `cluster.name` and the connector's name.
-    - match:
+    - code: archive.starts-late
+      match:
         - "the readable part of the binlog archive starts too late"
       remedy: >-
         [Reset the offsets](guides/runbook.md#resetting-offsets) to a later time or position.
-    - match:
+    - code: archive.crash-loop
+      match:
         - "the process exited uncleanly … times while this archiver was starting"
         - "not starting an archiver that may crash the process"
       remedy: >-
         Nothing is archived. Look for an out-of-memory kill: each binlog event must fit in memory, even one of an uncaptured table. Add memory and run `cdcd connectors restart`.
-    - match:
+    - code: archive.crash-suspected
+      match:
         - "the process exited uncleanly while this archiver was starting, so it waits until other archivers and connectors are stable"
       remedy: >-
         Wait for the archiver's turn.
@@ -1104,7 +1290,8 @@
         - "cannot compare the position with the binlog archive"
       remedy: >-
         The connector continues, but leaves its topics [unverified](guides/marks.md#unverified-topics). Fix the cause that the error reports.
-    - match:
+    - code: archive.segment-lost
+      match:
         - "segment … has disappeared"
       remedy: >-
         The store lost its newest segment. Check the mount or bucket. The archiver rereads what the connector needs, if the server still has it.
@@ -1121,42 +1308,51 @@
         - "cannot connect to a Pulsar broker"
       remedy: >-
         Retried. Check that the broker's advertised address is reachable and that the credentials are valid.
-    - match:
+    - code: pulsar.credentials
+      match:
         - "cannot load the Pulsar credentials"
       remedy: >-
         Retried. The token or key file is unreadable, or the OAuth2 issuer failed. Check `client.authParams`.
-    - match:
+    - code: pulsar.protocol
+      match:
         - "the response is not in Pulsar's binary protocol"
       remedy: >-
         `client.serviceUrl` has the wrong port or scheme. The usual ports are 6650 for `pulsar://` and 6651 for `pulsar+ssl://`.
-    - match:
+    - code: pulsar.disconnected
+      match:
         - "the producer was disconnected"
         - "the broker closed the reader"
         - "the topic lookup was redirected too often"
       remedy: >-
         Retried. The topic moved to another broker, a broker stopped, or the backlog reached its quota. If this repeats, check the quota and the broker's log.
-    - match:
+    - code: pulsar.timeout
+      match:
         - "timed out waiting for an acknowledgement"
       remedy: >-
         Retried. Check the brokers and bookies, or raise `timeout`.
-    - match:
+    - code: pulsar.dropped
+      match:
         - "broker deduplication dropped a new message"
       remedy: >-
         Retried with a new producer name. Report a bug if this repeats.
-    - match:
+    - code: pulsar.duplicates
+      match:
         - "duplicate Pulsar messages are possible"
         - "the broker deleted messages during read-back"
       remedy: >-
         No change is lost. See the field `reason` and the [causes](guides/pulsar.md#duplicates).
-    - match:
+    - code: pulsar.too-large
+      match:
         - "is too large for"
       remedy: >-
         Raise the named limit, configure [large values](guides/large-values.md), or enable [dead letters](guides/dead-letters.md).
-    - match:
+    - code: upgrade.message-ids
+      match:
         - "the connector's sink requires release 0.3 on all nodes"
       remedy: >-
         Upgrade all nodes and run `cdcd cluster finalize`.
-    - match:
+    - code: file.destination
+      match:
         - "cannot change the connector's destination"
       remedy: >-
         The stored configuration keeps running. Restore the sink type, tenant and namespace in the file, or [move the connector](reference/configuration.md#changing-the-destination).
@@ -1172,7 +1368,8 @@
         - "support is not linked into cdcd"
       remedy: >-
         Report a bug. cdcd should never use this part of the Pulsar client.
-    - match:
+    - code: pulsar.closed
+      match:
         - "pulsar: the sink is closed"
       remedy: >-
         The connector was stopping. No action is needed.
@@ -1189,7 +1386,8 @@
         - "read a missing table definition"
       remedy: >-
         None, unless the connector [stops at that table](guides/schema.md#unknown-or-mismatched-tables).
-    - match:
+    - code: position.no-fingerprint
+      match:
         - "a restored primary may go undetected"
         - "cannot read the last transactions"
       remedy: >-
@@ -1278,11 +1476,13 @@
         - "omits how many rows were deleted"
       remedy: >-
         Each `DELETE` gives one record. Add an ordinary column to the table, and take a snapshot.
-    - match:
+    - code: table.query
+      match:
         - "cannot query the definition of a changed table"
       remedy: >-
         The connector retries. The query needs extra connections, so check `max_user_connections` if it keeps failing.
-    - match:
+    - code: history.prune
+      match:
         - "cannot prune the schema history"
         - "the binlog archive has no readable range"
       remedy: >-
@@ -1330,7 +1530,8 @@
         - "the topics of tables have changed, and the new topics lack the existing rows"
       remedy: >-
         Run the field `command`, or set `cdcd.snapshot.new.tables=true`; see [changing topic names](guides/snapshots.md#changing-topic-names).
-    - match:
+    - code: mark.present
+      match:
         - "topics may differ from their tables"
       remedy: >-
         Run `cdcd marks list CONNECTOR`, and then the command of each [mark](guides/marks.md), usually `cdcd verify CONNECTOR --marked --repair`. If a difference is intended, dismiss its mark.
@@ -1338,22 +1539,26 @@
         - "cannot read the definition of a marked table"
       remedy: >-
         The topic cannot be repaired without it. Fix the cause that the error reports, such as a missing `SELECT` privilege, and restart the connector. Otherwise [set the definition](guides/schema.md#set-a-definition), or [dismiss the mark](guides/marks.md#dismiss-a-mark).
-    - match:
+    - code: verify.repairing
+      match:
         - "is repairing them"
       remedy: >-
         No action is needed. [Automatic repair](guides/auto-repair.md) clears each mark after a run that sees no new cause. If a mark stays, `cdcd marks list CONNECTOR` shows the reason.
-    - match:
+    - code: verify.approval
+      match:
         - "needs approval, because"
         - "a repair waits for approval"
       remedy: >-
         Check that the connector reads the right database. Then [approve the repairs](guides/auto-repair.md#approve-a-repair) on the status page, or with `cdcd marks approve CONNECTOR`.
-    - match:
+    - code: verify.failing
+      match:
         - "verifications are failing"
         - "a verification failed"
         - "the connector restarted before Kafka confirmed the repair"
       remedy: >-
         Streaming continues, and cdcd retries. `cdcd marks list CONNECTOR --verifications` shows each error. Run `cdcd check --connect` to test the `Read` ACL and the work directory.
-    - match:
+    - code: verify.overdue
+      match:
         - "a scheduled verification is overdue"
         - "the connector lags too far behind"
       remedy: >-
@@ -1382,7 +1587,8 @@
         - "cannot backfill a table"
       remedy: >-
         Its changes are streamed, but existing rows are missing. Fix the logged error and restart the connector, or cancel the [backfill](guides/snapshots.md#adding-tables) with `cdcd snapshot CONNECTOR TABLE --cancel`.
-    - match:
+    - code: snapshot.new-tables
+      match:
         - "cannot use cdcd.snapshot.new.tables"
       remedy: >-
         Backfills need GTIDs or a signal table. Table lists with a `${…}` reference need `cluster.secret`, and very long ones must be shortened with patterns. Otherwise remove the property.
@@ -1450,7 +1656,8 @@
         - "cannot copy the state to raft before a response"
       remedy: >-
         Kafka has the signal. Send it again only if you reset the connector `--to last` or disable exactly-once delivery before its next commit.
-    - match:
+    - code: kafka.unfinished
+      match:
         - "stopped before the sink acknowledged"
         - "stopped before the last position"
         - "an incomplete source transaction"
@@ -1488,7 +1695,8 @@
         - "backfills wait until snapshot.mode is set to a mode that streams"
       remedy: >-
         Set `snapshot.mode=initial`.
-    - match:
+    - code: signal.invalid
+      match:
         - "ignoring an invalid signal"
         - "ignoring a set-binlog-position"
         - "unusable binlog position"
@@ -1500,7 +1708,8 @@
         - "cannot prove the table definitions at the signal's position"
       remedy: >-
         The connector uses the current definitions, and omits XA branches that were prepared before the position. It stops at rows of a table that was altered later. [Repair the topics](guides/runbook.md#repair-the-topics).
-    - match:
+    - code: signal.no-table
+      match:
         - "names no captured table"
         - "names a table that is not captured"
         - "none of the requested tables"
@@ -1512,13 +1721,15 @@
         - "ignoring a pause or resume"
       remedy: >-
         None. The signal was late or repeated.
-    - match:
+    - code: snapshot.cannot-start
+      match:
         - "cannot start the requested incremental"
         - "an incremental snapshot writes watermarks"
         - "incremental snapshot requires GTIDs"
       remedy: >-
         If the message asks for them, enable GTIDs or configure a signal table. If it names a table without a usable key, only that table was skipped: request a blocking snapshot of it.
-    - match:
+    - code: snapshot.table-failed
+      match:
         - "incremental snapshot of a table failed"
         - "has no usable key"
         - "has no key by which"
@@ -1529,24 +1740,29 @@
         - "a restart will cancel the queued snapshots that have a condition"
       remedy: >-
         Raft cannot store the conditions. Set `cluster.secret`, run `cdcd cluster finalize`, or keep them below 64 KiB in total. If the connector restarts before the snapshot ends, send the signal again.
-    - match:
+    - code: signal.condition-lost
+      match:
         - "the signal's condition was lost in a restart"
       remedy: >-
         The snapshot is incomplete. Send the signal again.
-    - match:
+    - code: signal.condition
+      match:
         - "rejected the signal's condition"
       remedy: >-
         Make `filter` a valid SQL condition for that table.
-    - match:
+    - code: signal.slow-filter
+      match:
         - "the signal's filter returned no row"
       remedy: >-
         The snapshot has ended, and streaming continues. Check whether the filter waits for a lock or needs an index, or raise `database.query.timeout.ms`. Then send the signal again.
-    - match:
+    - code: snapshot.slow-chunk
+      match:
         - "an incremental snapshot delays streaming"
         - "streaming is paused until a slow incremental snapshot query returns"
       remedy: >-
         The table changes quickly, so streaming waits for the query. Wait, or run `cdcd snapshot` with `--cancel`. Index its filter or surrogate key before you request it again.
-    - match:
+    - code: source.lock-wait
+      match:
         - "a query is blocked by another session's lock"
       remedy: >-
         The snapshot or backfill continues when the lock is released. Find its holder with `SHOW PROCESSLIST`, such as a session with `LOCK TABLES`, or DDL that waits for a transaction.
@@ -1574,7 +1790,8 @@
         - "deletes may be lost if the connector restarts again"
       remedy: >-
         If the connector restarts before the snapshot ends, [repair the topics](guides/runbook.md#repair-the-topics) afterwards. Run `cdcd cluster finalize` to prevent this.
-    - match:
+    - code: snapshot.retrying
+      match:
         - "cannot read an incremental snapshot chunk"
         - "temporary failure reading the chunk"
         - "cannot read the signal channel"
@@ -1600,7 +1817,8 @@
 - title: Node startup
   subsection: true
   entries:
-    - match:
+    - code: node.no-cluster
+      match:
         - "requires all of its nodes"
         - "has not found its cluster yet"
       remedy: >-
@@ -1609,7 +1827,8 @@
         - "the configured peers differ"
       remedy: >-
         `cluster.peers` does not change the members of an existing cluster. Correct the list, or run `cdcd cluster join` or `cdcd cluster remove`.
-    - match:
+    - code: node.identity
+      match:
         - "must list the same nodes"
         - "two nodes have the same id"
         - "heartbeats with this node's id"
@@ -1618,7 +1837,8 @@
         - "the data directory is in use"
       remedy: >-
         Correct [`cluster.peers`, `node.id` or `node.data`](guides/cluster.md#configuration-errors).
-    - match:
+    - code: node.secret
+      match:
         - "would be stored unencrypted"
         - "cannot decrypt the connector's"
         - "not submitting connector files"
@@ -1628,25 +1848,30 @@
         - "cluster.secret is easy to guess"
       remedy: >-
         Someone with a status page login or a copy of the data directory could guess it. [Replace it](guides/cluster.md#configuration-errors) with the output of `openssl rand -base64 32`.
-    - match:
+    - code: node.removed
+      match:
         - "is not a member of the cluster"
         - "was removed from the cluster"
       remedy: >-
         See [adding and removing nodes](guides/cluster.md#adding-replacing-removing-nodes).
-    - match:
+    - code: node.empty
+      match:
         - "data directory is empty"
         - "lost its data directory"
       remedy: >-
         The node [recovers](guides/disasters.md#lost-node) once there is a leader. Investigate the loss.
-    - match:
+    - code: node.left-out
+      match:
         - "recovered without this node"
       remedy: >-
         See [recovery](guides/disasters.md#lost-quorum).
-    - match:
+    - code: node.newer-format
+      match:
         - "written by a newer version of cdcd"
       remedy: >-
         Reinstall the newer release. An unknown raft entry cannot be skipped, because other nodes have applied it.
-    - match:
+    - code: cluster.not-finalized
+      match:
         - "must be finalized first"
         - "cannot be finalized yet"
         - "running different releases"
@@ -1658,19 +1883,22 @@
 - title: Certificates
   subsection: true
   entries:
-    - match:
+    - code: node.tls
+      match:
         - "allowed only on loopback addresses"
         - "the certificate is not accepted"
         - "on both nodes or on neither"
       remedy: >-
         Correct [`cluster.tls`](reference/configuration.md#cluster), or [create new certificates](guides/cluster.md#certificates).
-    - match:
+    - code: node.protocol
+      match:
         - "refused a connection"
         - "not a cdcd connection preamble"
         - "or connection purpose"
       remedy: >-
         Check the peer's configuration. The caller may also be a port scanner.
-    - match:
+    - code: node.certificate-expiry
+      match:
         - "certificate expires soon"
         - "node certificate has expired"
         - "the certificate … expired at"
@@ -1683,31 +1911,37 @@
   note: |-
     A connector whose node cannot reach Kafka or the database [moves to another node](guides/cluster.md#failures).
   entries:
-    - match:
+    - code: cluster.no-leader
+      match:
         - "the cluster has no leader"
         - "cannot reach the cluster's leader: …"
       remedy: >-
         If one node reports this, it is [isolated](guides/cluster.md#failures). If all do, start a majority or, if it is permanently lost, [recover](guides/disasters.md#lost-quorum).
-    - match:
+    - code: node.down
+      match:
         - "the connector's node is down"
         - "the connector's node has stopped reporting"
       remedy: >-
         The leader moves the connectors of a failed node. If this persists, check that node's process and network.
-    - match:
+    - code: cluster.unassigned
+      match:
         - "the connector is not assigned to a node"
       remedy: >-
         This is normal while a connector moves. Otherwise run `cdcd cluster status`, and start or undrain a node, or fix the problems that the nodes report.
-    - match:
+    - code: connector.lag
+      match:
         - "the lag is high"
       remedy: >-
         This is expected while a connector catches up. If the lag grows, check the brokers and the replica, and find the [bottleneck](guides/troubleshooting.md#lag-grows).
-    - match:
+    - code: node.starting
+      match:
         - "the new leader is not ready"
         - "has not read its raft log yet"
         - "are still being submitted"
       remedy: >-
         Wait.
-    - match:
+    - code: node.revoked
+      match:
         - "stopped without flushing"
         - "permission to run connectors has expired"
       remedy: >-
@@ -1727,11 +1961,13 @@
         - "not every connector was handed over"
       remedy: >-
         None. Other nodes take over the rest.
-    - match:
+    - code: node.stop-timeout
+      match:
         - "the shutdown timed out"
       remedy: >-
         No change is lost. As after a crash, records can repeat without Kafka transactions. If this happens again, check the disk and the regular expressions.
-    - match:
+    - code: node.storage
+      match:
         - "the node has failed and must exit"
         - "raft log storage failed"
         - "no space left"
@@ -1743,7 +1979,8 @@
         - "may be able to read the raft snapshots"
       remedy: >-
         Run `chmod 700` on the named directory, which cdcd does not own.
-    - match:
+    - code: cluster.rejected-state
+      match:
         - "rejected an offset"
         - "older than the newest stored version"
         - "definition is not stored"
@@ -1768,13 +2005,15 @@
   note: |-
     With [`connectors.watch`](guides/connectors.md#watch-the-directory), a corrected file needs no restart.
   entries:
-    - match:
+    - code: file.invalid
+      match:
         - "skipping an invalid connector file"
         - "not in UTF-8"
         - "cannot be resolved on this node"
       remedy: >-
         Fix the problems that `/readyz` lists, and restart the node. Other connectors keep running; after an unresolved reference, they run on other nodes unless `connectors.watch` is set.
-    - match:
+    - code: file.rejected
+      match:
         - "connector file … was rejected"
       remedy: >-
         Correct the file, validate it with `cdcd check`, and restart the node. Any stored configuration remains in use.
@@ -1790,7 +2029,8 @@
         - "has duplicate properties"
       remedy: >-
         Remove the duplicates. Kafka Connect also uses the last value.
-    - match:
+    - code: file.key-file
+      match:
         - "the key file … is damaged"
       remedy: >-
         `node.data/secret`, which encrypts the stored passwords, is truncated. Without a backup, delete it and resubmit the passwords.
@@ -1799,11 +2039,13 @@
         - "ignoring an outdated connector file"
       remedy: >-
         To apply the file, edit it and restart the node.
-    - match:
+    - code: file.contract-edit
+      match:
         - "incompatible change to a published topic"
       remedy: >-
         The stored configuration remains in use. Revert the edit, add a contract with a new topic, and restart the node. For another converter, use a second connector. If the topic has no records yet, you can remove its contract, apply that change, and add it again.
-    - match:
+    - code: file.outdated
+      match:
         - "this node does not run the stored configuration, because the connector's file selects other tables or columns"
       remedy: >-
         The edit waits for `cdcd cluster finalize`. Finalize, or remove the properties that `/readyz` lists from the file and restart the node.
@@ -1815,11 +2057,13 @@
         - "cannot submit the connector files"
       remedy: >-
         Wait for a leader.
-    - match:
+    - code: file.unstorable
+      match:
         - "cannot store the configuration"
       remedy: >-
         Reduce it to 512 KiB, including contracts. For a literal password, set `cluster.secret`.
-    - match:
+    - code: file.secret-unavailable
+      match:
         - "cannot validate the file while a secret store is unavailable"
       remedy: >-
         Restore the store. The node retries every 10 s.
@@ -1828,7 +2072,8 @@
         - "the connectors directory is empty"
       remedy: >-
         Check the mount and its permissions. The connectors keep running.
-    - match:
+    - code: file.differs
+      match:
         - "waiting until all nodes have the same connector file"
         - "the nodes' connector files may differ"
       remedy: >-
@@ -1849,7 +2094,8 @@
         - "was not sent"
       remedy: >-
         The [majority is down](guides/cluster.md#failures), or this node is isolated. Fix that and retry.
-    - match:
+    - code: request.busy
+      match:
         - "was modified concurrently"
         - "did not accept the signal"
       remedy: >-
@@ -1864,16 +2110,19 @@
         - "this node has failed"
       remedy: >-
         The node is exiting. Retry on another one.
-    - match:
+    - code: request.unsafe
+      match:
         - "unsafe cluster change"
       remedy: >-
         Transfer the leadership or start another node first.
-    - match:
+    - code: request.not-found
+      match:
         - "no such node"
         - "no such connector"
       remedy: >-
         `cdcd cluster status` lists the names.
-    - match:
+    - code: request.not-stopped
+      match:
         - "stop it first"
       remedy: >-
         Run `cdcd connectors stop CONNECTOR`, then retry.
@@ -1882,7 +2131,8 @@
         - "cdcd snapshot needs a finalized cluster"
       remedy: >-
         [Upgrade](guides/upgrade.md) the nodes and finalize, or send a [signal](reference/signals.md#signals) with `cdcd connectors signal`.
-    - match:
+    - code: request.not-streaming
+      match:
         - "the connector is not streaming"
       remedy: >-
         Retry when the connector is `running`, and its initial or blocking snapshot has finished.
@@ -1890,16 +2140,19 @@
         - "but this request requires"
       remedy: >-
         Use a token with that role. A signal that may reveal hidden data requires `administer`, unless it has a [plain condition](reference/rest.md#signal-filters).
-    - match:
+    - code: request.signal-refused
+      match:
         - "names tables that are not captured"
         - "cannot act on the signal"
       remedy: >-
         The rest of the signal still runs. Use `database.table`, or add the table to `table.include.list` first.
-    - match:
+    - code: request.unconfirmed
+      match:
         - "is not confirmed as stored"
       remedy: >-
         The signal may run. Check `cdcd status` before resending it.
-    - match:
+    - code: request.invalid-position
+      match:
         - "cannot read the binlog from this position"
       remedy: >-
         Choose a position that the server has.
@@ -1907,7 +2160,8 @@
         - "GTID set is malformed"
       remedy: >-
         Copy it from `@@gtid_executed`, or MariaDB's `@@gtid_binlog_pos`.
-    - match:
+    - code: request.invalid-definition
+      match:
         - "invalid definition of table"
       remedy: >-
         [Supply it](guides/schema.md#set-a-definition) as `SHOW CREATE TABLE` prints it.
@@ -2042,11 +2296,13 @@
   note: |-
     If the server's settings omit captured changes from the binlog, the connector runs, but warns at startup, and `/readyz` returns 503.
   entries:
-    - match:
+    - code: server.unlogged-replication
+      match:
         - "does not log replicated changes"
       remedy: >-
         This is the default on MariaDB, including Galera, and before MySQL 8.0. Enable the option in the server's configuration file and restart the server, or capture the source. Then [repair the topics](guides/runbook.md#repair-the-topics), because the unlogged changes are lost.
-    - match:
+    - code: server.unlogged-databases
+      match:
         - "keeps captured databases out of its binlog"
       remedy: >-
         Change `binlog-ignore-db` or `binlog-do-db` and restart the server, or stop capturing these databases. Then [repair the topics](guides/runbook.md#repair-the-topics), because the unlogged changes are lost.
@@ -2067,7 +2323,8 @@
         - "cannot check for members of MERGE tables"
       remedy: >-
         The stream continues. Grant `SELECT` on the `MERGE` tables, and run `cdcd check --connect`.
-    - match:
+    - code: hiding.former-name
+      match:
         - "a column rule follows its column to another name"
       remedy: >-
         Add the [new name](guides/hiding.md#renames) to the property, or remove the rule to publish the column.

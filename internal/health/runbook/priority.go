@@ -55,5 +55,5 @@ func appliesTo(chapter, message string) bool {
 	case strings.HasPrefix(message, "connector file "):
 		return chapter == "cluster-problems"
 	}
-	return chapter != "messages" && chapter != "command-errors"
+	return chapter != "messages" && chapter != commandErrors
 }

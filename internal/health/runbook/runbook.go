@@ -1,13 +1,17 @@
 package runbook
 
 import (
+	"strings"
+
 	"cdcd/internal/health/manual"
 	"cdcd/internal/health/markdown"
+	"cdcd/internal/problem"
 )
 
 // Runbook is the parsed catalogue. It is safe for concurrent use.
 type Runbook struct {
 	rows     []Row
+	byCode   map[problem.Code]*Row
 	patterns []pattern // the preferred one first
 }
 
@@ -17,12 +21,14 @@ type Remedy struct {
 	Text    string
 	Section string // the heading above the remedy
 	Anchor  string // the id of that heading
+	Resumes bool   // it resumes the connector, or links to a procedure that does
 }
 
 // Row is an entry of the catalogue.
 type Row struct {
 	Remedy
 
+	Code      problem.Code // "" if the messages are only logged or printed
 	Fragments []string
 	chapter   string // the anchor of the enclosing chapter
 }
@@ -30,7 +36,25 @@ type Row struct {
 // Load parses the embedded catalogue. It takes milliseconds, so callers keep the result.
 func Load() *Runbook {
 	rows := renderRows(parseCatalogue())
-	return &Runbook{rows: rows, patterns: compilePatterns(rows)}
+	r := &Runbook{rows: rows, byCode: map[problem.Code]*Row{}, patterns: compilePatterns(rows)}
+	for i, row := range rows {
+		if row.Code != "" && row.chapter != commandErrors {
+			r.byCode[row.Code] = &rows[i]
+		}
+	}
+	return r
+}
+
+// commandErrors is the chapter whose remedies are for the user of a command, not for a connector.
+const commandErrors = "command-errors"
+
+// Find returns the remedy for an error or warning of a connector or node. It searches the message only if
+// it does not know the code, as for a node of another release. It does not allocate.
+func (r *Runbook) Find(code problem.Code, message string) (Remedy, bool) {
+	if row := r.byCode[code]; row != nil {
+		return row.Remedy, true
+	}
+	return r.search(message)
 }
 
 // Rows returns all entries. The caller must not modify them.
@@ -47,7 +71,8 @@ func renderRows(sections []section) (rows []Row) {
 		for _, e := range s.Entries {
 			p := manual.ParseCatalogue(e.Remedy)
 			remedy := Remedy{HTML: p.HTML(p.Document.FirstChild()), Text: p.Text(p.Document), Section: s.Title, Anchor: anchor}
-			rows = append(rows, Row{Remedy: remedy, Fragments: e.Match, chapter: chapter})
+			remedy.Resumes = strings.Contains(e.Remedy, "#start-over") || strings.Contains(strings.ToLower(remedy.Text), "resume")
+			rows = append(rows, Row{Remedy: remedy, Code: e.Code, Fragments: e.Match, chapter: chapter})
 		}
 	}
 	return rows

@@ -27,10 +27,10 @@ func readMessages(t testing.TB) map[string]string {
 func TestFind(t *testing.T) {
 	r := Load()
 	for message, want := range readMessages(t) {
-		if got, found := r.Find(message); found == (want == "none") || found && !strings.Contains(got.Text, want) {
+		if got, found := r.Find("", message); found == (want == "none") || found && !strings.Contains(got.Text, want) {
 			t.Errorf("%s:\ngot %q, want %q", message, got.Text, want)
 		}
-		if n := testing.AllocsPerRun(100, func() { r.Find(message) }); n > 0 {
+		if n := testing.AllocsPerRun(100, func() { r.Find("", message) }); n > 0 {
 			t.Errorf("%s: %v allocations", message, n)
 		}
 	}
@@ -40,7 +40,7 @@ func TestFind_NoFragmentIsShadowed(t *testing.T) {
 	r := Load()
 	for _, p := range r.patterns {
 		message := strings.Join(p.parts, "<script>")
-		if got, _ := r.Find(message); appliesTo(p.row.chapter, message) && got != p.row.Remedy {
+		if got, _ := r.Find("", message); appliesTo(p.row.chapter, message) && got != p.row.Remedy {
 			t.Errorf("%s:\ngot %q, want %q", message, got.Text, p.row.Text)
 		}
 	}
@@ -71,7 +71,7 @@ func TestRemedy_LinksToOffsetReset(t *testing.T) {
 }
 
 func TestRemedy_Markup(t *testing.T) {
-	got, _ := Load().Find("not authorized to describe <b>")
+	got, _ := Load().Find("", "not authorized to describe <b>")
 	want := Remedy{
 		HTML: `Grant <a href="/ui/docs/guides/production.md#kafka-acls"><code>DescribeConfigs</code></a>.`, Text: "Grant DescribeConfigs.",
 		Section: "Tables and records", Anchor: "tables-and-records",
@@ -93,7 +93,7 @@ func BenchmarkFind(b *testing.B) {
 	r, messages := Load(), readMessages(b)
 	for b.Loop() {
 		for message := range messages {
-			r.Find(message)
+			r.Find("", message)
 		}
 	}
 	b.ReportMetric(float64(b.Elapsed())/float64(b.N*len(messages)), "ns/message")

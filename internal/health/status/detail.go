@@ -1,6 +1,10 @@
 package status
 
-import "time"
+import (
+	"time"
+
+	"cdcd/internal/problem"
+)
 
 // Detail is the status of one connector.
 type Detail struct {
@@ -38,6 +42,7 @@ type Link struct {
 	Name   string // Replica, Binlog, Registry, Target or Archive
 	Health Health
 	Text   string // the state or the error
+	Code   problem.Code
 }
 
 // Sample is a point of the charts. An unknown figure is NaN.
@@ -124,8 +129,9 @@ type Contract struct {
 
 // RecentError is an error that stopped, restarted or stalled a connector.
 type RecentError struct {
-	Time    time.Time `json:"time"` // the last occurrence
-	Count   int       `json:"count"`
-	Node    string    `json:"node"`
-	Message string    `json:"message"`
+	Time    time.Time    `json:"time"` // the last occurrence
+	Count   int          `json:"count"`
+	Node    string       `json:"node"`
+	Message string       `json:"message"`
+	Code    problem.Code `json:"code,omitempty"`
 }

@@ -1,6 +1,10 @@
 package status
 
-import "time"
+import (
+	"time"
+
+	"cdcd/internal/problem"
+)
 
 // Health is the condition of a connector or a link.
 type Health string
@@ -36,7 +40,8 @@ type Node struct {
 	Health               Health
 	State                string // leader, follower, drained, down or unknown
 	Connectors           int
-	Problems             []string // such as a rejected connector file
+	Problems             []string                // such as a rejected connector file
+	Codes                map[string]problem.Code // by problem
 }
 
 // Summary is a connector's entry in the overview. A nil figure is unknown.
@@ -46,8 +51,9 @@ type Summary struct {
 	// State is running, snapshot, starting, retrying, failed, paused, stopped, unassigned or
 	// unknown.
 	State   string
-	Target  string // the requested state: running, paused or stopped
-	Problem string // the complete error or warning that explains Health, or ""
+	Target  string         // the requested state: running, paused or stopped
+	Problem string         // the complete error or warning that explains Health, or ""
+	Cause   problem.Report // describes Problem
 
 	LagSeconds    *float64 // how far the target is behind the database
 	RowsPerSecond *float64

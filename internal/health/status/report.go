@@ -3,15 +3,17 @@ package status
 import (
 	"regexp"
 	"strings"
+
+	"cdcd/internal/problem"
 )
 
 // The names of the links, in the order of the data flow.
 const (
 	ReplicaLink  = "Replica"
-	BinlogLink   = "Binlog"
-	RegistryLink = "Registry"
-	TargetLink   = "Target"
-	ArchiveLink  = "Archive"
+	BinlogLink   = string(problem.BinlogLink)
+	RegistryLink = string(problem.RegistryLink)
+	TargetLink   = string(problem.TargetLink)
+	ArchiveLink  = string(problem.ArchiveLink)
 )
 
 // RunReport is the part of a connector's heartbeat report that only the overview needs.
@@ -29,15 +31,24 @@ type RunReport struct {
 	Snapshot      *Progress  `json:"snapshot,omitempty"`     // nil unless a snapshot is running
 	Blocking      bool       `json:"blocking,omitempty"`     // the binlog is not read during Snapshot
 
+	Cause        problem.Report `json:"cause,omitzero"` // describes the connector's error
+	UnloggedCode problem.Code   `json:"unloggedCode,omitempty"`
+	// Violations has the part of the connector's error that concerns each contract, by topic.
+	Violations *Violations `json:"violations,omitempty"`
+
 	Verification *VerificationSummary `json:"verification,omitempty"` // nil if it would be empty
 }
+
+// Violations maps the topics of contracts to their problems.
+type Violations map[string]string
 
 // Outage is the leader's record of a connector that has not run since an error. It contains only
 // the facts that the connector's current node does not report.
 type Outage struct {
-	Error            string  `json:"error,omitempty"`
-	FailedLink       string  `json:"failedLink,omitempty"`
-	CommitLagSeconds float64 `json:"commitLagSeconds,omitempty"`
+	Error            string         `json:"error,omitempty"`
+	Cause            problem.Report `json:"cause,omitzero"`
+	FailedLink       string         `json:"failedLink,omitempty"`
+	CommitLagSeconds float64        `json:"commitLagSeconds,omitempty"`
 }
 
 // RowCounter counts the rows of a connector since it was assigned to a node.
@@ -50,15 +61,18 @@ type RowCounter struct {
 // NodeReport is the part of a heartbeat that describes the node itself.
 type NodeReport struct {
 	Problems []string `json:"problems,omitempty"`
-	Cordoned bool     `json:"cordoned,omitempty"` // the node accepts no connectors
+	// Codes belong to the first problems. A node of an earlier release sends none.
+	Codes    []problem.Code `json:"codes,omitempty"`
+	Cordoned bool           `json:"cordoned,omitempty"` // the node accepts no connectors
 	// Ended holds the final counters of the connectors that recently left the node.
 	Ended map[string]RowCounter `json:"ended,omitempty"`
 }
 
 // Impact classifies a warning about a database server.
 type Impact struct {
-	Link   string `json:"link"`
-	Health Health `json:"health"`
+	Link   string       `json:"link"`
+	Health Health       `json:"health"`
+	Code   problem.Code `json:"code,omitempty"`
 }
 
 // Shorten limits s to the given number of bytes. It removes the middle, because an error ends with

@@ -1,5 +1,7 @@
 package status
 
+import "cdcd/internal/problem"
+
 // Key prefixes in Response.Reasons and Response.Parts. Each is followed by a connector's name.
 const (
 	ConnectorPrefix   = "connector "
@@ -10,8 +12,9 @@ const (
 // a daemon.ConnectorStatus for each connector. The type is generic because the public
 // api.Config lets callers supply values of any type.
 type Response[Cluster, Part any] struct {
-	Ready   bool              `json:"ready"`
-	Reasons map[string]string `json:"reasons,omitempty"` // the error of each component that is not ready
-	Cluster Cluster           `json:"cluster,omitempty"`
-	Parts   map[string]Part   `json:"parts"`
+	Ready   bool                      `json:"ready"`
+	Reasons map[string]string         `json:"reasons,omitempty"` // the error of each component that is not ready
+	Causes  map[string]problem.Report `json:"causes,omitempty"`  // describes each reason
+	Cluster Cluster                   `json:"cluster,omitempty"`
+	Parts   map[string]Part           `json:"parts"`
 }

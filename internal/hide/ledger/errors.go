@@ -1,12 +1,13 @@
 package ledger
 
 import (
-	"errors"
 	"fmt"
+
+	"cdcd/internal/problem"
 )
 
 // ErrExposed means that the configuration no longer hides a column or some rows.
-var ErrExposed = errors.New("hidden data could be published")
+var ErrExposed = problem.New("hiding.exposed", "hidden data could be published")
 
 type exposedError struct{ error }
 

@@ -1,41 +1,26 @@
 // Package loss decides what it means if a server lacks or contradicts the history that a connector has
-// published. The checks only report a [Kind]; [Decide] chooses the mark and the connector's next step.
+// published. The checks only report a [problem.Loss]; [Decide] chooses the mark and the connector's next step.
 package loss
 
 import (
 	"cdcd/internal/mark"
 	"cdcd/internal/position"
-)
-
-// Kind is the result of comparing a stored position with a server.
-type Kind uint8
-
-// The kinds of loss. A purge is none of them, because it undoes no transaction.
-const (
-	None         Kind = iota
-	Uncompared        // nothing confirms that the server's history is the one that was read
-	Behind            // the server lacks transactions of another server
-	Forked            // like Behind, and it has continued their common history with its own transactions
-	Renumbered        // like Behind, and other MariaDB servers have used the missing sequence numbers
-	Reset             // the server lacks its own transactions, or those that were read from it
-	Replaced          // it has other transactions under the position's GTIDs or offset
-	Contradicted      // like Uncompared, and it has another definition of a table
-	Abandoned         // the connector or the operator discards a position that the server lacks
+	"cdcd/internal/problem"
 )
 
 // Classify returns the loss of a server that lacks transactions of another one.
-func Classify(v position.Verdict) Kind {
+func Classify(v position.Verdict) problem.Loss {
 	switch {
 	case v.Diverged:
-		return Renumbered
+		return problem.Renumbered
 	case v.Forked:
-		return Forked
+		return problem.Forked
 	}
-	return Behind
+	return problem.Behind
 }
 
-// Mark returns the mark that [Decide] chooses for a single primary.
-func (k Kind) Mark() mark.Reason { return Decide(k, Role{}).Mark }
+// MarkOf returns the mark that [Decide] chooses for a single primary.
+func MarkOf(k problem.Loss) mark.Reason { return Decide(k, Role{}).Mark }
 
 // Role describes a server. The zero value is a single, writable primary.
 type Role struct {
@@ -70,31 +55,37 @@ type Decision struct {
 
 // Decide returns the consequences of a loss. A mark cannot wait for the operator's remedy, because a
 // purge may remove its evidence.
-func Decide(kind Kind, r Role) Decision {
+func Decide(kind problem.Loss, r Role) Decision {
 	waits, proven := Decision{Action: Wait}, Decision{mark.Source, Stop}
 	unproven := proven // another server of a list may have the transactions
 	if r.Listed && !r.LastResort {
 		unproven = Decision{Action: Leave}
 	}
 	switch kind {
-	case None:
-	case Uncompared:
+	case problem.NoLoss:
+	case problem.Uncompared:
 		return Decision{Mark: mark.Unverified}
-	case Contradicted, Abandoned:
+	case problem.Contradicted, problem.Abandoned:
 		return Decision{Mark: mark.Source}
-	case Behind:
+	case problem.Unlogged:
+		return Decision{mark.Unverified, Stop}
+	case problem.RolledBack:
+		return proven
+	case problem.Purged: // a reset marks the changes that it skips
+		return Decision{Action: unproven.Action}
+	case problem.Behind, problem.Foreign:
 		return waits
-	case Forked:
+	case problem.Forked:
 		if r.Replica || r.Member || r.ReadOnly {
 			return waits
 		}
 		return unproven
-	case Renumbered:
+	case problem.Renumbered:
 		if r.Receives() {
 			return waits
 		}
 		return unproven
-	case Reset:
+	case problem.Reset:
 		switch {
 		case r.Listed && r.Replica: // its source still has them
 			return Decision{Action: Leave}
@@ -102,7 +93,7 @@ func Decide(kind Kind, r Role) Decision {
 			proven.Action = Leave
 		}
 		return proven
-	case Replaced:
+	case problem.Replaced:
 		// The replicas of a primary receive its new transactions, and would appear to have the position.
 		if r.Listed && (r.Replica || r.ReadOnly) {
 			proven.Action = Leave

@@ -11,9 +11,10 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/position"
+	"cdcd/internal/problem"
 )
 
-var errNothingOlder = errors.New("the readable part of the binlog archive starts too late")
+var errNothingOlder = problem.New("archive.starts-late", "the readable part of the binlog archive starts too late")
 
 // searchArchive searches the archive and then the server. If a part of the archive expires, is
 // damaged, or was lost in a failover, the search restarts after that part.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"cdcd/binlog"
 	"cdcd/event"
+	"cdcd/internal/problem/frozen"
 	"cdcd/schema"
 )
 
@@ -61,7 +61,7 @@ func newRemovedTables(current history, scratch *schema.Tracker) *removedTables {
 func (r *removedTables) addStatement(d schema.DDL) {
 	for _, rename := range r.scratch.Renames(d) {
 		// The new name inherits this reason, which keeps its later rows from being skipped.
-		r.addTable(rename.From, fmt.Sprintf(lacksDefinition+"%s before its rename (transaction %s)", rename.From, d.Group))
+		r.addTable(rename.From, fmt.Sprintf(frozen.Forgotten+"%s before its rename (transaction %s)", rename.From, d.Group))
 		r.ignored[rename.To] = true
 	}
 	for _, part := range schema.Outline(d, r.scratch.Flavor()) {
@@ -114,7 +114,3 @@ func (p *proof) keepsRows(current *schema.Tracker, d schema.DDL, skipsUnknown bo
 	added, err := p.apply(p.entries, d)
 	return err == nil && !slices.ContainsFunc(added, func(t *schema.Table) bool { return t.Unread != "" })
 }
-
-// IsForgotten reports whether err is about a table whose definition this package has forgotten. The
-// schema history stores only the text of that reason.
-func IsForgotten(err error) bool { return strings.Contains(err.Error(), lacksDefinition) }

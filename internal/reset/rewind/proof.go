@@ -12,12 +12,10 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
+	"cdcd/internal/problem/frozen"
 	"cdcd/internal/prune"
 	"cdcd/schema"
 )
-
-// lacksDefinition begins the reason why a table is unknown.
-const lacksDefinition = "the schema history lacks the definition of "
 
 // proveDefinitions returns the table version at the new position, and the entries to append to
 // the history for it. The current argument holds the server's definitions, read after loadStart,
@@ -89,7 +87,7 @@ func proveFromHistory(ctx context.Context, s *search) (_ history, changed bool, 
 	entries, supplied := stored.sinceLoad()
 	p := newProof(s, entries)
 	if err := p.run(ctx); err != nil {
-		if IsForgotten(err) && prune.Floor(stored) != 0 {
+		if frozen.QuotesForgotten(err) && prune.Floor(stored) != 0 {
 			err = fmt.Errorf("%w, possibly because the history was pruned", err)
 		}
 		return nil, false, err
@@ -308,9 +306,9 @@ func (p *proof) forgetChanged(d schema.DDL) error {
 func (p *proof) unknownError(id schema.ID) error {
 	name := strings.TrimSuffix(id.String(), ".")
 	if d, ok := p.unknown[id]; ok {
-		return fmt.Errorf(lacksDefinition+"%s before %s (transaction %s)", name, schema.Describe(d, p.flavor), d.Group)
+		return fmt.Errorf(frozen.Forgotten+"%s before %s (transaction %s)", name, schema.Describe(d, p.flavor), d.Group)
 	}
-	return errors.New(lacksDefinition + name)
+	return errors.New(frozen.Forgotten + name)
 }
 
 // simulate applies the statements after the new position to the tracker, as the connector will.

@@ -10,6 +10,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/position"
+	"cdcd/internal/problem"
 	"cdcd/internal/server"
 )
 
@@ -46,7 +47,7 @@ func (s *Selector) checkBridged(ctx context.Context, found *server.Server, need 
 	}
 	awaitsUpload := errors.Is(reason, archive.ErrNotArchived) && time.Since(s.archiveEndSeen) < s.Archive.UploadWait()
 	if awaitsUpload || !archive.IsAbsent(reason) {
-		return fmt.Errorf("%s: %w", purgedError(v).Error(), reason)
+		return fmt.Errorf("%w: %w", problem.Quote(purgedError(v)), reason)
 	}
 	return fmt.Errorf("%w: %w", purgedError(v), reason)
 }

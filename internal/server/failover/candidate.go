@@ -12,6 +12,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/position"
 	"cdcd/internal/position/loss"
+	"cdcd/internal/problem"
 	"cdcd/internal/server"
 	"cdcd/internal/server/monitor"
 	"cdcd/schema"
@@ -21,7 +22,7 @@ import (
 // missingError means that a server lacks published transactions.
 type missingError struct {
 	gtids position.Set
-	kind  loss.Kind
+	kind  problem.Loss
 	role  loss.Role
 }
 
@@ -31,11 +32,13 @@ func (e missingError) decide(allLack bool) loss.Decision {
 	return loss.Decide(e.kind, e.role)
 }
 
-func (e missingError) Error() string {
-	if !e.role.Receives() {
-		return fmt.Sprintf("missing GTIDs %s (if this server is the new primary, %s)", e.gtids, server.RestoreAdvice)
+func (e missingError) Error() string { return "missing GTIDs " + e.gtids.String() }
+
+func (e missingError) Problem() problem.Kind {
+	if e.role.Receives() {
+		return problem.Kind{}
 	}
-	return "missing GTIDs " + e.gtids.String()
+	return problem.Kind{Advice: problem.StartOver("If a server with missing GTIDs is the new primary,")}
 }
 
 // SettingsError is a problem with a server's settings or privileges, which only an operator can
@@ -43,6 +46,11 @@ func (e missingError) Error() string {
 type SettingsError struct{ Err error }
 
 func (e SettingsError) Error() string { return e.Err.Error() }
+
+// Problem implements [problem.Typed].
+func (SettingsError) Problem() problem.Kind {
+	return problem.Kind{Retry: problem.AfterFirstStart, Class: problem.Source}
+}
 
 func (e SettingsError) Unwrap() error { return e.Err }
 
@@ -113,7 +121,7 @@ func (s *Selector) checkPosition(ctx context.Context, found *server.Server, publ
 	kind := loss.Classify(earlier)
 	// Galera nodes may share a server_id.
 	if own := found.Own(earlier.Missing.Select(need.Required)); !found.Lacks(own).Empty() && !found.Info.Galera {
-		kind = loss.Reset
+		kind = problem.Reset
 	}
 	switch missing := earlier.Unlogged.Select(need.Required); {
 	case !missing.Empty():

@@ -10,6 +10,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/position/errant"
+	"cdcd/internal/problem"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/source"
@@ -40,7 +41,7 @@ func (x *Examiner) Examine(ctx context.Context, e source.Endpoint) error {
 		_, lags := errors.AsType[missingError](err)
 		switch {
 		case found != nil && found.Info.LocalGTIDs && !x.state.Position.IsZero():
-			return errors.New("GTIDs differ between Galera nodes; on every node, set wsrep_gtid_mode=ON, the same wsrep_gtid_domain_id, and a gtid_domain_id that differs from it")
+			return problem.New("server.galera-gtids", "GTIDs differ between Galera nodes; on every node, set wsrep_gtid_mode=ON, the same wsrep_gtid_domain_id, and a gtid_domain_id that differs from it")
 		case lags && time.Now().Before(deadline) && retry.Sleep(ctx, pollInterval) == nil:
 			continue
 		case err != nil:

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -18,16 +17,19 @@ import (
 	"cdcd/internal/mark"
 	"cdcd/internal/position/errant"
 	"cdcd/internal/position/loss"
+	"cdcd/internal/problem"
 	"cdcd/internal/server"
 	"cdcd/schema"
 	"cdcd/source"
 )
 
 // ErrNoCandidate means that no server can currently continue from the connector's state.
-var ErrNoCandidate = errors.New("no server in database.hostname is a candidate; waiting")
+var ErrNoCandidate = problem.Kind{Code: "failover.no-candidate", Retry: problem.Always, Class: problem.Source}.
+	New("no server in database.hostname is a candidate; waiting")
 
 // ErrLeaving means that a session ended so that the next one can use another server.
-var ErrLeaving = errors.New("leaving the server for another one in database.hostname")
+var ErrLeaving = problem.Kind{Code: "failover.leaving", Retry: problem.Always, Class: problem.Source}.
+	New("leaving the server for another one in database.hostname")
 
 // rejectionTTL is how long a server is skipped after it has failed to resume the stream.
 const rejectionTTL = time.Minute
@@ -63,7 +65,8 @@ type rejection struct {
 // from its group. Among the others, it takes the first with the lowest penalty.
 func (s *Selector) Choose(ctx context.Context, cfg *config.Config, login source.Config, state event.State) (source.Endpoint, error) {
 	if !state.Position.IsZero() && state.Position.GTIDs == nil {
-		return source.Endpoint{}, fmt.Errorf("%w, but the stored position %s has none; name only its server, and set a GTID position with cdcd offsets reset", server.ErrNoGTIDs, state.Position)
+		return source.Endpoint{}, problem.Kind{Advice: problem.Advise("name only its server, and set a GTID position with %s", problem.ResetOffsets("GTIDS"))}.
+			Errorf("%w, but the stored position %s has none", server.ErrNoGTIDs, state.Position)
 	}
 	var best *server.Server
 	s.Problems, s.allLack = nil, true
@@ -115,17 +118,17 @@ func (s *Selector) orderEndpoints(list *source.ServerList) []source.Endpoint {
 // the position and snapshot.mode then takes a new snapshot.
 func noCandidateError(errs []error, startsOver bool) error {
 	invalid, purged := true, startsOver
-	var reasons []string
+	waiting := ErrNoCandidate
 	for _, err := range errs {
 		_, settings := errors.AsType[SettingsError](err)
 		login := isRejection(err) || errors.Is(err, source.ErrInitial) || errors.Is(err, source.ErrInClear)
 		invalid, purged = invalid && (settings || login), purged && errors.Is(err, binlog.ErrPurged)
-		reasons = append(reasons, err.Error())
+		waiting = fmt.Errorf("%w. %w", waiting, problem.Quote(err))
 	}
 	if invalid || purged {
-		return errors.Join(errs...)
+		return problem.Among(errors.Join(errs...), errs)
 	}
-	return fmt.Errorf("%w. %s", ErrNoCandidate, strings.Join(reasons, ". "))
+	return waiting
 }
 
 // dial connects to one server of the list, with the failover timeout.
@@ -180,5 +183,5 @@ func (s *Selector) Reject(err error) error {
 }
 
 func (s *Selector) leavingError(reason error) error {
-	return fmt.Errorf("%w %s: %v", ErrLeaving, s.current.Endpoint, reason) //nolint:errorlint // one server's error must not stop the connector or cause a snapshot
+	return fmt.Errorf("%w %s: %w", ErrLeaving, s.current.Endpoint, problem.Quote(reason)) // one server's error must not stop the connector or cause a snapshot
 }

@@ -186,7 +186,7 @@ func (c *checker) checkFilters(ctx context.Context) error {
 	slices.Sort(excluded)
 	names := message.List(excluded, maxNames)
 	c.status.FilteredNames = names
-	p := c.addProblem("filter "+names, "a replication filter (%s) excludes captured tables: changes made to %s on the source are never published",
+	p := c.addProblem("replication.filter", "filter "+names, "a replication filter (%s) excludes captured tables: changes made to %s on the source are never published",
 		strings.Join(slices.Sorted(maps.Keys(options)), ", "), names).
 		withFix("remove the filter, reload these tables on the replica and take a snapshot of them, or do not capture them")
 	// Without an include list, excluded tables are expected: the connector captures whatever

@@ -55,7 +55,7 @@ func (c *checker) checkMember(ctx context.Context) error {
 		rows, err := c.server.Query(ctx, fmt.Sprintf(groupQuery, queue))
 		if source.IsDenied(err) {
 			const grant = "GRANT SELECT ON performance_schema.replication_group_%s TO %s;"
-			c.addProblem("privilege group", "cannot check replication in the server's group without the SELECT privilege, so a member that has left would look like an idle server").
+			c.addProblem("server.check-failed", "privilege group", "cannot check replication in the server's group without the SELECT privilege, so a member that has left would look like an idle server").
 				withFix(fmt.Sprintf(grant+" "+grant, "members", c.info.Account, "member_stats", c.info.Account))
 			return nil
 		}
@@ -66,7 +66,7 @@ func (c *checker) checkMember(ctx context.Context) error {
 		fix = "restore the member's network, or run START GROUP_REPLICATION (on a former member, remove group_replication_group_name)"
 	}
 	if fault := c.status.MemberFault(); fault != "" {
-		c.addProblem("member "+fault, "the server does not receive the changes of its group: %s, so changes made on other members are not published", fault).
+		c.addProblem("replication.detached", "member "+fault, "the server does not receive the changes of its group: %s, so changes made on other members are not published", fault).
 			withFix(fix).markBlocking()
 	}
 	return nil

@@ -16,7 +16,10 @@ func TestProblem_Impact(t *testing.T) {
 	for _, c.status.Purge = range []*Purge{soon, {file: "binlog.000001", written: true}, {file: "binlog.000001"}, {}} {
 		c.warnOfPurge(event.Position{}, nil)
 	}
-	for i, want := range []string{"{Replica failing}", "{Replica warning}", "{Binlog warning}", "{Binlog warning}", "{Binlog failing}", "{Binlog failing}"} {
+	for i, want := range []string{
+		"{Replica failing replication.stopped}", "{Replica warning replication.lag}", "{Binlog warning retention.at-risk}",
+		"{Binlog warning retention.at-risk}", "{Binlog failing retention.at-risk}", "{Binlog failing retention.purged}",
+	} {
 		if p := c.status.Problems[i]; fmt.Sprint(p.Impact()) != want {
 			t.Errorf("%s: got %v, want %s", p, p.Impact(), want)
 		}

@@ -15,6 +15,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -117,17 +118,18 @@ type Problem struct {
 
 // Impact returns the link that the problem affects, and the health of that link.
 func (p *Problem) Impact() status.Impact {
+	i := status.Impact{Link: status.ReplicaLink, Health: status.Warning, Code: p.Code}
 	switch kind, _, _ := strings.Cut(p.key, " "); {
 	case kind == "purged", kind == "unreadable", p.key == "purge now":
-		return status.Impact{Link: status.BinlogLink, Health: status.Failing}
+		i.Link, i.Health = status.BinlogLink, status.Failing
 	case kind == "purge", kind == "size", kind == "rds":
-		return status.Impact{Link: status.BinlogLink, Health: status.Warning}
+		i.Link = status.BinlogLink
 	case kind == "failed":
-		return status.Impact{Link: status.ReplicaLink, Health: status.Unknown}
+		i.Health = status.Unknown
 	case kind == "unlogged", p.Blocking && kind != "lag":
-		return status.Impact{Link: status.ReplicaLink, Health: status.Failing}
+		i.Health = status.Failing
 	}
-	return status.Impact{Link: status.ReplicaLink, Health: status.Warning}
+	return i
 }
 
 func (p *Problem) withFix(text string) *Problem {
@@ -267,7 +269,7 @@ func (m *Monitor) updateStatus(ctx context.Context) {
 		m.status.Store(nil)
 		return
 	case err != nil:
-		c.addProblem("failed", "cannot check replication and binlog retention: %v", err)
+		c.addProblem("server.check-failed", "failed", "cannot check replication and binlog retention: %v", err)
 	}
 	c.addStandbys(m.connector.Failover().Standbys)
 	c.warnOfPurge(c.frontier, m.connector.ArchiveError())
@@ -337,7 +339,7 @@ func (m *Monitor) runChecks(ctx context.Context, c *checker, server *connection)
 	// The connector checks log_replica_updates only at startup, so it misses replication that
 	// is started later.
 	if len(c.status.Channels) > 0 && !c.info.LogsReplicated {
-		c.addProblem("unlogged", "log_replica_updates (log_slave_updates) is OFF, so replicated changes are not published").
+		c.addProblem("replication.unlogged", "unlogged", "log_replica_updates (log_slave_updates) is OFF, so replicated changes are not published").
 			withFix(c.info.Host().Configure("enable log_replica_updates (log_slave_updates)"))
 	}
 	return errors.Join(err, m.checkFrontier(ctx, c))
@@ -400,7 +402,7 @@ func CheckReplication(ctx context.Context, server *source.Server, info source.Se
 		err = c.checkReplication(ctx)
 	}
 	if err != nil {
-		c.addProblem("failed", "cannot check replication: %v", err)
+		c.addProblem("server.check-failed", "failed", "cannot check replication: %v", err)
 	}
 	return c.status
 }
@@ -435,13 +437,13 @@ func (c *checker) readVariables(ctx context.Context) error {
 // addStandbys records the running connector's check of its other servers. s may be nil.
 func (c *checker) addStandbys(s *Standbys) {
 	if c.status.Standbys = s; s != nil && s.Candidates == 0 {
-		c.addProblem("standbys", "no other server in database.hostname could take over. %s", s.Reasons).
+		c.addProblem("failover.no-standby", "standbys", "no other server in database.hostname could take over. %s", s.Reasons).
 			withFix("repair one of these servers before the current one fails (missing GTIDs can also be writes on the current replica)")
 	}
 }
 
-func (c *checker) addProblem(key, format string, args ...any) *Problem {
-	p := &Problem{Finding: event.Finding{Text: fmt.Sprintf(format, args...)}, key: key}
+func (c *checker) addProblem(code problem.Code, key, format string, args ...any) *Problem {
+	p := &Problem{Finding: event.Finding{Text: fmt.Sprintf(format, args...), Code: code}, key: key}
 	c.status.Problems = append(c.status.Problems, p)
 	return p
 }

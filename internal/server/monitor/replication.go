@@ -113,7 +113,7 @@ func (c *checker) checkReplication(ctx context.Context) error {
 		c.checkChannel(channel)
 	}
 	if len(rows) == 0 && c.status.ReadOnly && !c.info.Galera && !c.usesGroupReplication() {
-		c.addProblem("no channel", "the server is read-only and has no replication channel, so it receives no changes").
+		c.addProblem("replication.no-channel", "no channel", "the server is read-only and has no replication channel, so it receives no changes").
 			withFix("configure replication, or point database.hostname to another server")
 	}
 	if err := c.checkFilters(ctx); err != nil {
@@ -139,14 +139,14 @@ func (c *checker) checkChannel(channel Channel) {
 		if channel.IO.Connecting || channel.IO.ErrorCode != 0 || channel.SQL.ErrorCode != 0 {
 			fix = "correct the error that " + statusStatement(c.info) + " shows, then " + host.StartReplica()
 		}
-		c.addProblem("stopped "+channel.Name+reason, "replication is not running on %s: %s, so changes made on the source are not published", channel, reason).
+		c.addProblem("replication.stopped", "stopped "+channel.Name+reason, "replication is not running on %s: %s, so changes made on the source are not published", channel, reason).
 			withFix(fix).markBlocking()
 	case channel.Lag > channel.Delay+maxReplicaLag:
-		c.addProblem("lag "+channel.Name, "replication lags on %s: the replica is %v behind its source, and changes are published that much later", channel, channel.Lag).
+		c.addProblem("replication.lag", "lag "+channel.Name, "replication lags on %s: the replica is %v behind its source, and changes are published that much later", channel, channel.Lag).
 			withFix("check the replica's load, and look for locks that block its SQL thread").markBlocking()
 	}
 	if channel.Delay > 0 {
-		c.addProblem("delay "+channel.Name, "replication has a configured delay of %v on %s; changes are published that much later", channel.Delay, channel)
+		c.addProblem("replication.delay", "delay "+channel.Name, "replication has a configured delay of %v on %s; changes are published that much later", channel.Delay, channel)
 	}
 }
 
@@ -188,7 +188,7 @@ func (c *checker) checkWithoutPrivilege(ctx context.Context) error {
 			privilege = "REPLICATION SLAVE ADMIN"
 		}
 	}
-	c.addProblem("privilege", "cannot check replication without the %s privilege, so a stopped replica would look like an idle server", privilege).
+	c.addProblem("server.check-failed", "privilege", "cannot check replication without the %s privilege, so a stopped replica would look like an idle server", privilege).
 		withFix(fmt.Sprintf("GRANT %s ON *.* TO %s;", privilege, c.info.Account))
 	return nil
 }

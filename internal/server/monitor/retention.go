@@ -66,12 +66,12 @@ func (c *checker) checkRetention(ctx context.Context, pos event.Position, histor
 	switch {
 	case file.Name == "":
 	case c.info.RDS.Silent:
-		c.addProblem("rds", "cannot read 'binlog retention hours', so the time until the binlog is purged is unknown").
+		c.addProblem("server.check-failed", "rds", "cannot read 'binlog retention hours', so the time until the binlog is purged is unknown").
 			withFix("GRANT EXECUTE ON PROCEDURE mysql.rds_show_configuration TO " + c.info.Account + ";")
 		c.status.Purge = nil
 		return nil
 	case purge.Retention == 0 && c.info.Host().Service == hosting.CloudSQL:
-		c.addProblem("cloud sql", "no database flag sets the binlog retention, so the time until the binlog is purged is unknown").
+		c.addProblem("retention.unknown", "cloud sql", "no database flag sets the binlog retention, so the time until the binlog is purged is unknown").
 			withFix(c.info.Host().RetainBinlog())
 		c.status.Purge = nil
 		return nil
@@ -167,7 +167,7 @@ func (c *checker) readLastWrite(ctx context.Context, file binlog.NeededFile, his
 func (c *checker) exceedsSizeLimit(file binlog.NeededFile) bool {
 	for _, variable := range []string{"max_binlog_total_size", "binlog_space_limit"} {
 		if limit, _ := strconv.ParseUint(c.variables[variable], 10, 64); limit > 0 && file.Bytes > limit/2 {
-			c.addProblem("size", "the binlog files that the connector needs take %d of the %d bytes that %s allows", file.Bytes, limit, variable).
+			c.addProblem("retention.at-risk", "size", "the binlog files that the connector needs take %d of the %d bytes that %s allows", file.Bytes, limit, variable).
 				withFix("resume the connector, or raise " + variable)
 			return true
 		}
@@ -186,17 +186,17 @@ func (c *checker) warnOfPurge(pos event.Position, archiveErr error) {
 	const fix = "resume the connector, or raise binlog_expire_logs_seconds ('binlog retention hours' on RDS and Aurora)"
 	switch left := time.Until(p.Deadline); {
 	case p.file == "" && archiveErr != nil:
-		c.addProblem("unreadable archive", "the server no longer has the binlog after %s, and the archive cannot be read: %v", pos, archiveErr).
+		c.addProblem("retention.archive-unreadable", "unreadable archive", "the server no longer has the binlog after %s, and the archive cannot be read: %v", pos, archiveErr).
 			withFix("keep the connector's position, and restore the archive's store, key or segment")
 	case p.file == "":
-		c.addProblem("purged", "the server no longer has the binlog after the connector's position %s", pos).
+		c.addProblem("retention.purged", "purged", "the server no longer has the binlog after the connector's position %s", pos).
 			withFix("point database.hostname to a server that still has the binlog, or follow docs/guides/disasters.md#purged-binlog")
 	case left > p.Retention/2:
 	case left > 0:
-		c.addProblem("purge soon", "the server may purge binlog file %s as early as %s, and the connector still needs it", p.file, p.Deadline.UTC().Format(time.RFC3339)).withFix(fix)
+		c.addProblem("retention.at-risk", "purge soon", "the server may purge binlog file %s as early as %s, and the connector still needs it", p.file, p.Deadline.UTC().Format(time.RFC3339)).withFix(fix)
 	case p.written && p.Retention == 0:
-		c.addProblem("purge unset", "the server may purge each binlog file as soon as it is complete, and the connector may still need it").withFix(fix)
+		c.addProblem("retention.at-risk", "purge unset", "the server may purge each binlog file as soon as it is complete, and the connector may still need it").withFix(fix)
 	default:
-		c.addProblem("purge now", "the server may purge binlog file %s at any time, and the connector still needs it", p.file).withFix(fix)
+		c.addProblem("retention.at-risk", "purge now", "the server may purge binlog file %s at any time, and the connector still needs it", p.file).withFix(fix)
 	}
 }

@@ -26,15 +26,3 @@ func TestCharge_UsesApprovalFirst(t *testing.T) {
 		}
 	}
 }
-
-func TestOmitFlagAdvice(t *testing.T) {
-	for text, want := range map[string]string{
-		"cannot write to x: disk full; free some space and run the command again, or set --work-dir": "cannot write to x: disk full",
-		"table a, b: the partition was truncated, so run the command with --restart":                 "table a, b: the partition was truncated",
-		"some keys differ; run cdcd verify shop d.t --repair":                                        "some keys differ; run cdcd verify shop d.t --repair",
-	} {
-		if got := omitFlagAdvice(text); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-}

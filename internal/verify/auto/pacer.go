@@ -3,9 +3,9 @@ package auto
 import (
 	"cmp"
 	"context"
-	"errors"
 	"time"
 
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/repair"
 	"cdcd/retry"
 )
@@ -49,4 +49,4 @@ func (p *pacer) wait(ctx context.Context) error {
 	return cmp.Or(context.Cause(ctx), err)
 }
 
-var errLagging = errors.New("the connector lags too far behind to verify its topics")
+var errLagging = problem.New("verify.overdue", "the connector lags too far behind to verify its topics")

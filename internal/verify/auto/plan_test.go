@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cdcd/internal/mark"
+	"cdcd/internal/problem/frozen"
 	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 )
@@ -88,7 +89,7 @@ func TestPlan_MarksThatStartNoRun(t *testing.T) {
 		"set by the run":    {mark.Mark{Serial: 7}, "id", true, none},
 		"during the run":    {mark.Mark{Serial: 6}, "id", true, byMark},
 		"new configuration": {mark.Mark{Serial: 5}, "other", true, byMark},
-		"unverifiable":      {mark.Mark{Serial: 9, Unverifiable: mark.Keyless}, "id", true, none},
+		"unverifiable":      {mark.Mark{Serial: 9, Unverifiable: frozen.Keyless}, "id", true, none},
 		"manual":            {mark.Mark{Serial: 9}, "id", false, none},
 	} {
 		c.mark.Time = epoch

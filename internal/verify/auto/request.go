@@ -94,7 +94,8 @@ func (s *Scheduler) Record(v repair.Verified) {
 	s.update(v.Output, func(r *record) {
 		r.Last, r.Time = v.Summary, time.Now().UTC()
 		note.LastVerified.Set(s.cfg.Marks, latest(r.Time, note.LastVerified.Get(s.cfg.Marks)))
-		if r.Last.Reason = mark.Clip(omitFlagAdvice(v.Reason)); equal {
+		r.Last.Reason = mark.Clip(v.Reason)
+		if equal {
 			r.Wait, r.Stalls, r.Equal, r.Partial = nil, 0, r.Time, false
 			if v.Retained == 0 {
 				r.Proven = r.Time

@@ -3,7 +3,6 @@ package auto
 import (
 	"context"
 	"errors"
-	"regexp"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"cdcd/internal/base/panics"
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify"
 	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/repair"
@@ -76,11 +76,11 @@ func (s *Scheduler) execute(ctx context.Context, j job, verifyOutput func(contex
 	case err != nil && ctx.Err() != nil && !stalled:
 		return
 	case j.trigger == byDoubt && verify.LacksSpace(err):
-		r.skip(log, omitFlagAdvice(err.Error()))
+		r.skip(log, err.Error())
 		return
 	case err != nil:
 		s.cfg.Metrics.Runs.WithLabelValues(failed).Inc()
-		text := omitFlagAdvice(err.Error())
+		text := err.Error()
 		if stalled {
 			text = errStalled.Error()
 		}
@@ -97,7 +97,7 @@ func (s *Scheduler) execute(ctx context.Context, j job, verifyOutput func(contex
 	v := r.report.Verified[0]
 	s.cfg.Metrics.Runs.WithLabelValues(string(v.Verdict)).Inc()
 	log.Info("verified a topic", zap.String("outcome", string(v.Verdict)), zap.Int64("rows", v.Rows), zap.Int64("differences", v.Differences),
-		zap.Int64("repaired", v.Repaired), zap.Duration("duration", time.Since(r.started)), zap.String("reason", omitFlagAdvice(v.Reason)))
+		zap.Int64("repaired", v.Repaired), zap.Duration("duration", time.Since(r.started)), zap.String("reason", v.Reason))
 	if r.wait != nil {
 		log.Warn("a repair waits for approval", zap.String("reason", r.wait.Reason), zap.Int64("deletes", r.wait.Deletes), zap.Int64("writes", r.wait.Writes))
 		if !s.isMarked(j.output) { // a wait ends with the marks
@@ -227,11 +227,6 @@ func (r *run) ClearMarks(ctx context.Context, request status.ClearRequest) (stat
 	return status.ClearResponse{Cleared: cleared}, err
 }
 
-var errStalled = errors.New("the connector restarted before Kafka confirmed the repair; see its log for the cause")
+var errStalled = problem.New("verify.failing", "the connector restarted before Kafka confirmed the repair; see its log for the cause")
 
 const maxErrorBytes = 600
-
-// flagAdvice matches a clause of an error that applies only to the command cdcd verify.
-var flagAdvice = regexp.MustCompile(`(; |, or |, so )[^;:]*?(--(work-dir|timeout|restart)|run the command again)[^;:]*`)
-
-func omitFlagAdvice(text string) string { return flagAdvice.ReplaceAllString(text, "") }

@@ -9,7 +9,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/event"
-	"cdcd/internal/mark"
+	"cdcd/internal/problem/frozen"
 	"cdcd/internal/verify/decode"
 	"cdcd/internal/verify/rows"
 	"cdcd/schema"
@@ -28,6 +28,7 @@ type Output struct {
 	Refusal string
 	// Eventful is true if it is refused because it holds events by design, as an outbox does.
 	Eventful bool
+	IsOutbox bool
 	// RepairRefusal is the reason why it cannot be repaired, or "".
 	RepairRefusal string
 	// CanDelete is true if an operator can delete the keys without a row despite either refusal.
@@ -166,7 +167,8 @@ func analyze(kind *Output, t *schema.Table, past lineage) *Output {
 		err = errors.New("several rows can have the same record key, because key.converter omits a part of its value")
 	}
 	if err != nil {
-		o.Refusal, o.Eventful = err.Error(), errors.Is(err, ErrOutbox) || errors.Is(err, errSignal) || errors.Is(err, errStream)
+		o.IsOutbox = errors.Is(err, errOutbox)
+		o.Refusal, o.Eventful = err.Error(), o.IsOutbox || errors.Is(err, errSignal) || errors.Is(err, errStream)
 		return o
 	}
 	for _, f := range s.key.fields {
@@ -244,7 +246,7 @@ func separateSharedTopics(outputs []*Output) {
 		if o.sharesKeys = id.key == "" || sameKeys[identity{id.topic, id.key, ""}] > 1; !o.sharesKeys {
 			continue
 		}
-		o.RepairRefusal, o.CanDelete = mark.SharedKeys+o.Topic, false
+		o.RepairRefusal, o.CanDelete = frozen.SharedKeys+o.Topic, false
 		if id.value == "" || sameRecords[id] > 1 {
 			o.Refusal = o.RepairRefusal + ", and neither the key nor the value names the table"
 		} else if !s.deleteRecords {

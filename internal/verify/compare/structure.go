@@ -15,7 +15,7 @@ import (
 
 // Reasons for which an output holds events instead of the state of rows.
 var (
-	ErrOutbox = errors.New("the table is an outbox, whose records are events instead of rows")
+	errOutbox = errors.New("the table is an outbox, whose records are events instead of rows")
 	errSignal = errors.New("the table is the connector's signal table")
 	errStream = errors.New("the contract is an event stream, in which a key does not identify a row")
 )
@@ -142,7 +142,7 @@ func (s *structure) findTopic(upserts []change) error {
 	for _, k := range upserts {
 		switch {
 		case k.Outbox:
-			return ErrOutbox
+			return errOutbox
 		case len(k.Errors) > 0:
 			return k.Errors[0]
 		case k.Incomplete:

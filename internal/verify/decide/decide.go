@@ -41,6 +41,7 @@ const (
 	DeleteExtra               // cdcd verify --repair --delete-extra
 	Rebuild                   // deleting the topic, and a repair
 	OtherMeans                // a snapshot, or a dismissal
+	Clear                     // none, because the comparison clears the mark
 )
 
 // Decide plans the repair, and applies the first rule that objects to it.

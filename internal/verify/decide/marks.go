@@ -5,7 +5,7 @@ import (
 	"cdcd/internal/mark"
 )
 
-// Keeps returns the reason why the comparison does not clear m, or "". d is the result of Decide.
+// Keeps returns the reason why the comparison does not clear m, and the next step, or [Clear]. d is the result of Decide.
 func (s *Situation) Keeps(m mark.Mark, d Decision) (string, Remedy) {
 	open := Differences | s.concerns(m)
 	has := func(set Set) bool { return s.Found.Sum(open&set) > 0 }
@@ -72,7 +72,7 @@ func (s *Situation) keepsHidden(m mark.Mark) (string, Remedy) {
 	case t.HiddenRemoved > 0:
 		return keeps(t.HiddenRemoved, "removed row"), Rebuild
 	}
-	return "", Inspect
+	return "", Clear
 }
 
 // Obstacle returns the [mark.Obstacle] for a result of Keeps. It is zero if an ordinary repair can succeed.
@@ -84,7 +84,7 @@ func (s *Situation) Obstacle(reason string, r Remedy) mark.Obstacle {
 		return mark.NeedsRebuild(reason, s.Topic.Irreplaceable)
 	case OtherMeans:
 		return mark.Obstacle{Reason: reason}
-	case Inspect, Repair, RepairAll:
+	case Inspect, Repair, RepairAll, Clear:
 	}
 	return mark.Obstacle{}
 }

@@ -2,13 +2,13 @@ package rows
 
 import (
 	"bytes"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
 
 	"cdcd/event"
 	"cdcd/internal/base/largebuf"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/snapshot"
 )
@@ -113,7 +113,7 @@ func (b *Batch) Keys(columns []int) ([]Key, error) {
 	b.keys, b.keyBytes = b.keys[:0], b.keyBytes[:0]
 	for r := b.scanned.Reader(true); ; {
 		if more, err := r.Next(nil, b.row); err != nil {
-			return nil, fmt.Errorf("table %s: %w", b.def.ID, err)
+			return nil, problem.Locatef("table %s: %w", b.def.ID, err)
 		} else if !more {
 			return b.keys, nil
 		}

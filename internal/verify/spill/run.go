@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+
+	"cdcd/internal/problem"
 )
 
 // A block consists of a length and an encrypted payload, which contains entries with varint lengths.
@@ -49,7 +51,7 @@ func (s *Sorter) readRun(r run) source {
 				return nil, false, nil
 			}
 			if block, err = s.readBlock(&r, block); err != nil {
-				return nil, false, fmt.Errorf("cannot read %s: %w; run the command again", s.file.Name(), err)
+				return nil, false, problem.Kind{Advice: problem.Advise("run the command again")}.Errorf("cannot read %s: %w", s.file.Name(), err)
 			}
 			rest = block
 		}

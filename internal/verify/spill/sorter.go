@@ -6,9 +6,10 @@ import (
 	"crypto/cipher"
 	"crypto/rand"
 	"encoding/binary"
-	"fmt"
 	"os"
 	"slices"
+
+	"cdcd/internal/problem"
 )
 
 // Sorter collects entries. It is not safe for concurrent use.
@@ -172,5 +173,5 @@ func (s *Sorter) openFile() (err error) {
 }
 
 func (s *Sorter) writeError(err error) error {
-	return fmt.Errorf("cannot write to the work directory %s: %w; free some space and run the command again, or set --work-dir", s.dir, err)
+	return problem.Kind{Advice: problem.Advise("free some space and run the command again, or set --work-dir")}.Errorf("cannot write to the work directory %s: %w", s.dir, err)
 }

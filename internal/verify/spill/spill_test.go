@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"cdcd/internal/problem"
 )
 
 func must(t *testing.T, err error) {
@@ -124,7 +126,7 @@ func TestCheckpoint_SurvivesFullDisk(t *testing.T) {
 	must(t, s.file.Close())
 	s.file = full
 	add(t, s, "b")
-	if err := s.Checkpoint(2); !errors.Is(err, syscall.ENOSPC) || !strings.Contains(err.Error(), "--work-dir") {
+	if err := s.Checkpoint(2); !errors.Is(err, syscall.ENOSPC) || !strings.Contains(problem.Explain(err, "shop").Error(), "--work-dir") {
 		t.Fatalf("got %v", err)
 	}
 	expect(t, []string{"a"}, open(t, path, "", 1))

@@ -23,6 +23,8 @@ type Config struct {
 	BytesPerSecond int64
 	// Pace, unless nil, is called after each response, and may delay the next request.
 	Pace func(context.Context) error
+	// Interactive adds the flags of cdcd verify to the errors that they can fix.
+	Interactive bool
 }
 
 // Client reads topics. It is safe for concurrent use.
@@ -42,7 +44,9 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("configure the Kafka consumer: %w", err)
 	}
-	consumer.TimeoutHint, consumer.TruncatedHint = ", or increase --timeout", ", so run the command with --restart"
+	if config.Interactive {
+		consumer.TimeoutHint, consumer.TruncatedHint = ", or increase --timeout", ", so run the command with --restart"
+	}
 	c := &Client{config: config, kafka: consumer, limiter: throttle.New(throttle.Limits{Bytes: config.BytesPerSecond})}
 	if config.Store.URL != "" {
 		if c.store, err = objectstore.Open(ctx, config.Store, s3store.Driver{}); err != nil {

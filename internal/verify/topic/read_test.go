@@ -35,6 +35,7 @@ func newFixture(t *testing.T, cluster *kafkatest.Cluster, partitions int, config
 
 func open(t *testing.T, config Config) *Client {
 	t.Helper()
+	config.Interactive = true
 	c, err := Open(t.Context(), config)
 	check(t, err)
 	t.Cleanup(c.Close)

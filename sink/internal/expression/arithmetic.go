@@ -5,10 +5,11 @@ import (
 	"math"
 	"math/big"
 
+	"cdcd/internal/problem"
 	"cdcd/sink/internal/rowerror"
 )
 
-var errDivisionByZero = rowerror.Mark(errors.New("division by zero"))
+var errDivisionByZero = rowerror.Mark(problem.New("expression.invalid-value", "division by zero"))
 
 // calculate applies +, -, *, / or % to two numbers as Groovy does. The result is a Double if
 // either operand is floating-point. Otherwise division returns a BigDecimal, and the other

@@ -2,7 +2,6 @@ package expression
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math"
 	"math/big"
@@ -12,6 +11,7 @@ import (
 	"strings"
 
 	"cdcd/internal/base/java"
+	"cdcd/internal/problem"
 	"cdcd/sink/internal/rowerror"
 )
 
@@ -69,7 +69,7 @@ func decimalFromBytes(b []byte, scale int32) value {
 
 var (
 	decimalSyntax = regexp.MustCompile(`^([-+]?(?:\d+\.?\d*|\.\d+))(?:[eE]([-+]?\d+))?$`)
-	errNotANumber = rowerror.Mark(errors.New("the string is not a valid number of the requested type"))
+	errNotANumber = rowerror.Mark(problem.New("expression.invalid-value", "the string is not a valid number of the requested type"))
 )
 
 // parseDecimal implements new BigDecimal(String).

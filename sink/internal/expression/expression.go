@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"cdcd/internal/base/java"
+	"cdcd/internal/problem"
 	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )
@@ -29,7 +30,7 @@ const (
 
 // ErrUnsupported reports an operation that may be valid in the language, but that this package
 // does not implement for the types of its operands.
-var ErrUnsupported = errors.New("cdcd does not support this operation")
+var ErrUnsupported = problem.New("expression.unsupported", "cdcd does not support this operation")
 
 // Expression is a parsed expression. It is immutable.
 type Expression struct {

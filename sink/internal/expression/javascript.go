@@ -2,7 +2,6 @@ package expression
 
 import (
 	"bytes"
-	"errors"
 	"math"
 	"math/big"
 	"regexp"
@@ -12,6 +11,7 @@ import (
 	"unicode"
 
 	"cdcd/internal/base/java"
+	"cdcd/internal/problem"
 )
 
 // JavaScript sees Java numbers as primitive numbers, except for BigDecimal. A BigDecimal is an
@@ -203,7 +203,7 @@ func jsToString(f *frame, args []value) (value, error) {
 var inheritedProperties = strings.Fields(`constructor hasOwnProperty isPrototypeOf propertyIsEnumerable toLocaleString
 	toString valueOf __proto__ __defineGetter__ __defineSetter__ __lookupGetter__ __lookupSetter__`)
 
-var errNullProxy = errors.New("the key or value is null, which GraalJS cannot test for; in JavaScript, compare keySchema or valueSchema with null instead")
+var errNullProxy = problem.New("expression.null", "the key or value is null, which GraalJS cannot test for; in JavaScript, compare keySchema or valueSchema with null instead")
 
 // jsProperty implements receiver.name and receiver[index]. A missing field is undefined.
 func jsProperty(f *frame, args []value) (value, error) {

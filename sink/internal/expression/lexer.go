@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"cdcd/internal/base/panics"
+	"cdcd/internal/problem"
 )
 
 // Limits of the source text. docs/reference/limits.md lists the main ones.
@@ -68,6 +69,10 @@ type syntaxError struct {
 }
 
 func (e *syntaxError) Error() string { return e.message }
+
+func (*syntaxError) Problem() problem.Kind {
+	return problem.Kind{Code: "config.expression"}
+}
 
 func (l *lexer) failAt(position int, format string, args ...any) {
 	reason := fmt.Sprintf(format, args...)

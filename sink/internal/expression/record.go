@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"cdcd/internal/problem"
 	"cdcd/sink/shape"
 )
 
@@ -13,7 +14,7 @@ import (
 // Source: io.debezium.transforms.scripting.Jsr223Engine.getBindings.
 var bindingNames = []string{"key", "value", "keySchema", "valueSchema", "topic", "header"}
 
-var errNoField = errors.New("the record has no such field")
+var errNoField = problem.New("expression.missing-field", "the record has no such field")
 
 func (p *planner) planBinding(name string) planned {
 	switch {

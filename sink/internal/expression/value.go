@@ -1,11 +1,11 @@
 package expression
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"strings"
 
+	"cdcd/internal/problem"
 	"cdcd/sink/internal/rowerror"
 )
 
@@ -165,9 +165,9 @@ func groovyTruth(v *value) bool {
 }
 
 var (
-	errNullReceiver = rowerror.Mark(errors.New("the receiver is null in a field access or method call; use ?. or test for null first"))
-	errNullOperand  = rowerror.Mark(errors.New("an operand is null"))
-	errOutOfRange   = rowerror.Mark(errors.New("the index is out of range"))
+	errNullReceiver = rowerror.Mark(problem.New("expression.null", "the receiver is null in a field access or method call; use ?. or test for null first"))
+	errNullOperand  = rowerror.Mark(problem.New("expression.null", "an operand is null"))
+	errOutOfRange   = rowerror.Mark(problem.New("expression.invalid-value", "the index is out of range"))
 )
 
 // unsupportedFor returns ErrUnsupported with the classes of the operands.

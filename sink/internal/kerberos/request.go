@@ -15,6 +15,7 @@ import (
 	"github.com/oiweiwei/gokrb5.fork/v9/types"
 
 	"cdcd/internal/base/panics"
+	"cdcd/internal/problem"
 	"cdcd/sink/login"
 )
 
@@ -42,7 +43,7 @@ func (l *Login) requestTicket(ctx context.Context, host string) (*messages.TGSRe
 	case err := <-done:
 		return &reply, explainError(err)
 	case <-ctx.Done():
-		return nil, fmt.Errorf("cannot reach a KDC over TCP: %w", ctx.Err())
+		return nil, problem.Errorf("kerberos.unreachable", "cannot reach a KDC over TCP: %w", ctx.Err())
 	}
 }
 
@@ -113,7 +114,7 @@ func explainError(err error) error {
 	fix := "check the principal, and that the keytab contains its current key"
 	switch {
 	case e.RootCause == krberror.NetworkingError, strings.Contains(text, "KDC_ERR_SVC_UNAVAILABLE"):
-		return fmt.Errorf("cannot reach a KDC over TCP: %s", text)
+		return problem.Errorf("kerberos.unreachable", "cannot reach a KDC over TCP: %s", text)
 	case e.RootCause == krberror.EncodingError:
 		return errors.New("cannot parse the reply of the KDC") // the text may quote decrypted bytes
 	case strings.Contains(text, "KRB_AP_ERR_BADMATCH"), strings.Contains(e.Error(), "requesting for krbtgt/"):

@@ -1,6 +1,10 @@
 package rowerror
 
-import "errors"
+import (
+	"errors"
+
+	"cdcd/internal/problem"
+)
 
 type marked struct{ error }
 
@@ -21,7 +25,7 @@ func Is(err error) bool {
 // get.
 func Unmark(err error) error {
 	if Is(err) {
-		return errors.New(err.Error())
+		return problem.Quote(err)
 	}
 	return err
 }

@@ -2,11 +2,11 @@ package cloudevents
 
 import (
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/shape"
 )
@@ -122,7 +122,7 @@ func (e *composer) requiredHeader(name string) *shape.Node {
 // because a null record value must still succeed and produce a null CloudEvent.
 // [Converter.Compile] recognizes the node by Schema.Kind == 0.
 func (e *composer) errorNode() *shape.Node {
-	cause := fmt.Errorf("value.converter: %w", e.err)
+	cause := problem.Locatef("value.converter: %w", e.err)
 	return &shape.Node{Schema: &shape.Schema{}, Source: shape.Computed(func(r *shape.Row) (shape.Value, error) {
 		v, err := e.value.Value(r)
 		if err == nil && !v.Null() {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"cdcd/internal/problem"
 	"cdcd/sink/shape"
 )
 
@@ -68,8 +69,8 @@ func (c Converter) Envelop(topic string, value *shape.Node, header func(name str
 }
 
 func (e *composer) addAttribute(name string, n *shape.Node) {
-	if slices.Contains(e.names, name) {
-		e.setError("the event has two attributes named %s; rename the field that a transform added to the source struct", name)
+	if slices.Contains(e.names, name) && e.err == nil {
+		e.err = problem.Errorf("format.field-name", "the event has two attributes named %s; rename the field that a transform added to the source struct", name)
 	}
 	e.names, e.parts = append(e.names, name), append(e.parts, n)
 }

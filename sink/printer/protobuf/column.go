@@ -2,12 +2,12 @@ package protobuf
 
 import (
 	"encoding/binary"
-	"errors"
 	"math"
 	"unicode/utf8"
 
 	"cdcd/event"
 	"cdcd/internal/base/java"
+	"cdcd/internal/problem"
 	"cdcd/sink/internal/rowerror"
 	"cdcd/sink/printer/internal/printing"
 	"cdcd/sink/shape"
@@ -115,7 +115,7 @@ func (c Converter) timeEncoder(f field, get func(v *event.Value) (int64, bool)) 
 
 // errTimeOutOfRange means that a TIME value is negative or above 24 hours. It applies only to
 // NOT NULL columns.
-var errTimeOutOfRange = rowerror.Mark(errors.New("a TIME below zero or above 24 hours cannot be written in Protobuf with time.precision.mode=connect; choose another mode"))
+var errTimeOutOfRange = rowerror.Mark(problem.New("format.protobuf-type", "a TIME below zero or above 24 hours cannot be written in Protobuf with time.precision.mode=connect; choose another mode"))
 
 func floatEncoder(f field, r shape.FloatReading) shape.Encoder {
 	get := r.Get

@@ -1,12 +1,12 @@
 package protobuf
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
+	"cdcd/internal/problem"
 	"cdcd/sink/shape"
 )
 
@@ -121,7 +121,7 @@ func (w *schemaWriter) fieldLabel(s *shape.Schema) string {
 	return ""
 }
 
-var errNested = errors.New("nested arrays are not supported in Protobuf; exclude the field")
+var errNested = problem.New("format.protobuf-type", "nested arrays are not supported in Protobuf; exclude the field")
 
 // fieldType returns the type of a field, and the definition of its nested message if it needs a
 // new one.

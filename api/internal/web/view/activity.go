@@ -170,7 +170,7 @@ func (r *Renderer) recentErrors(list []status.RecentError, now time.Time) g.Node
 					g.If(e.Count > 1, h.Span(g.Text(humanize.Plural(e.Count, "time")))),
 				),
 				message(e.Message),
-				disclosure("What to do", r.remedy(e.Message, e.Node, retriesSection)),
+				disclosure("What to do", r.remedy(e.Code, e.Message, e.Node, retriesSection)),
 			)
 		}),
 	)

@@ -62,8 +62,8 @@ func (r *Renderer) currentProblem(c status.Summary) g.Node {
 	}
 	return h.Section(h.Class("callout diagnosis"), healthAttr(c.Health),
 		h.Div(h.ID("problem"), h.H2(g.Text("Problem")), message(c.Problem)),
-		h.Div(h.ID("remedy"), h.H2(g.Text("What to do")), r.remedy(c.Problem, c.Node, fallbackSection(c)),
-			g.If(c.State == "failed", r.failureHint(c.Problem))),
+		h.Div(h.ID("remedy"), h.H2(g.Text("What to do")), r.remedy(c.Cause.Code, c.Problem, c.Node, fallbackSection(c)),
+			g.If(c.State == "failed", r.failureHint(c))),
 	)
 }
 
@@ -102,5 +102,5 @@ func (r *Renderer) describeLink(l status.Link, currentProblem string) g.Node {
 	case strings.Contains(currentProblem, l.Text):
 		return hint("See the problem above.")
 	}
-	return h.Div(h.Class("advice"), description, r.remedyLink(l.Text, warningsSection))
+	return h.Div(h.Class("advice"), description, r.remedyLink(l.Code, l.Text, warningsSection))
 }

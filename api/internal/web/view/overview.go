@@ -72,7 +72,7 @@ func (r *Renderer) node(n status.Node) g.Node {
 			h.P(h.Class("advice"), g.Text("Check its process and network. "), link(runbookURL(clusterSection), "What to do"))),
 		collapse(n.Problems, 1, func(problems []string) g.Node {
 			return g.Map(problems, func(problem string) g.Node {
-				return h.Div(h.Class("advice"), message(problem), r.remedyLink(problem, clusterSection))
+				return h.Div(h.Class("advice"), message(problem), r.remedyLink(n.Codes[problem], problem, clusterSection))
 			})
 		}),
 	)
@@ -119,7 +119,7 @@ func nameAndProblem(c *status.Summary) g.Node {
 	if c.Problem == "" {
 		return name
 	}
-	return g.Group{name, h.P(h.Class("problem"), healthAttr(c.Health), text(shorten(humanize.Problem(c.Problem), problemLength)))}
+	return g.Group{name, h.P(h.Class("problem"), healthAttr(c.Health), text(shorten(humanize.Problem(c.Problem, c.Cause.Context), problemLength)))}
 }
 
 func stateLabel(c *status.Summary) string {

@@ -2,13 +2,12 @@ package view
 
 import (
 	"cmp"
-	"strings"
 
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
 
-	"cdcd/internal/health/runbook"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 )
 
 const runbookPath = "/ui/runbook"
@@ -25,8 +24,8 @@ func runbookURL(anchor string) string { return runbookPath + "#" + anchor }
 
 // remedy renders the runbook's entry for a problem, or general advice and a link to the fallback
 // section. The node is the one that reported the problem, if known.
-func (r *Renderer) remedy(problem, node, fallback string) g.Node {
-	if found, ok := r.runbook().Find(problem); ok {
+func (r *Renderer) remedy(code problem.Code, message, node, fallback string) g.Node {
+	if found, ok := r.runbook().Find(code, message); ok {
 		return g.Group{h.Div(g.Raw(found.HTML)), h.P(link(runbookURL(found.Anchor), "Runbook: "+found.Section))}
 	}
 	log := "the logs of the nodes"
@@ -41,17 +40,15 @@ func (r *Renderer) remedy(problem, node, fallback string) g.Node {
 
 // failureHint names no action if the error or its remedy resumes the connector, as after an offset
 // reset, or names a procedure.
-func (r *Renderer) failureHint(problem string) g.Node {
-	found, _ := r.runbook().Find(problem)
-	hasProcedure := runbook.NamesProcedure(problem) || strings.Contains(found.HTML, "#start-over")
-	if hasProcedure || strings.Contains(strings.ToLower(problem+found.Text), "resume") {
+func (r *Renderer) failureHint(c status.Summary) g.Node {
+	if found, _ := r.runbook().Find(c.Cause.Code, c.Problem); found.Resumes || c.Cause.Resumes || c.Cause.Procedure {
 		return hint("A failed connector does not retry.")
 	}
 	return hint("A failed connector does not retry. Restart it after the fix.")
 }
 
-func (r *Renderer) remedyLink(problem, fallback string) g.Node {
-	found, _ := r.runbook().Find(problem)
+func (r *Renderer) remedyLink(code problem.Code, message, fallback string) g.Node {
+	found, _ := r.runbook().Find(code, message)
 	return link(runbookURL(cmp.Or(found.Anchor, fallback)), "What to do")
 }
 

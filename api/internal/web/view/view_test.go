@@ -2,6 +2,7 @@ package view
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"math"
 	"reflect"
@@ -13,6 +14,7 @@ import (
 
 	"cdcd/internal/health/manual"
 	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 )
 
 func visibleText(page []byte) string {
@@ -72,7 +74,7 @@ func TestOverview_StaleIsNotEmpty(t *testing.T) {
 
 func TestConnector_Content(t *testing.T) {
 	r, d := New(), failedDetail()
-	remedy, _ := r.runbook().Find(purgedError)
+	remedy, _ := r.runbook().Find("", purgedError)
 	requireText(t, r.Connector(operator(), d, Outcome{Action: Resume}),
 		"resume request was accepted", "What to do "+visibleText([]byte(remedy.HTML)), "Runbook: Position errors",
 		"Time left 12m 34s", "2 more tables not listed. You can cancel this snapshot when the connector is streaming. Rows per second", "billing.invoices 1,204,331 88,120 17 4,200,000 1 billing.refunds",
@@ -147,20 +149,21 @@ func TestChart_FitsHistory(t *testing.T) {
 }
 
 func TestProblem_NamesOneActionAndLinksToPages(t *testing.T) {
-	f := func(problem, unwanted, want string) {
+	f := func(err error, unwanted, want string) {
 		t.Helper()
-		panel := fmt.Sprint(New().currentProblem(status.Summary{State: "failed", Problem: problem}))
+		err = problem.Explain(err, "shop")
+		panel := fmt.Sprint(New().currentProblem(status.Summary{State: "failed", Problem: err.Error(), Cause: problem.ReportOf(err)}))
 		if strings.Contains(strings.ToLower(panel), unwanted) || !strings.Contains(panel, want) {
 			t.Errorf("want %q without %q in %s", want, unwanted, panel)
 		}
 	}
-	f("a record is larger than max.message.bytes", "resume", `href="/ui/docs/guides/large-values.md"`)
-	f("see docs/guides/runbook.md#start-over.", "</a>#", `href="/ui/runbook#start-over"`)
-	f("run cdcd connectors resume shop", "restart", "does not retry")
-	f("follow docs/guides/disasters.md#purged-binlog", "restart", "does not retry")
-	f("its binlog was reset or replaced", "restart", "does not retry")
-	f("an unknown error", "resume", "Restart it")
-	f("see docs/guides/gone.md or docs/guides/marks.md.", "/ui/docs/guides/gone", `gone.md or <a href="/ui/docs/guides/marks.md">docs/guides/marks.md</a>.`)
+	f(problem.New("kafka.too-large", "reworded"), "resume", `href="/ui/docs/guides/large-values.md"`)
+	f(errors.New("see docs/guides/runbook.md#start-over."), "</a>#", `href="/ui/runbook#start-over"`)
+	f(problem.Kind{Advice: problem.StartOver("")}.New("lost"), "restart", "does not retry")
+	f(problem.Kind{Procedure: true}.New("follow docs/guides/disasters.md#purged-binlog"), "restart", "does not retry")
+	f(errors.New("its binlog was reset or replaced"), "restart", "does not retry")
+	f(errors.New("an unknown error"), "resume", "Restart it")
+	f(errors.New("see docs/guides/gone.md or docs/guides/marks.md."), "/ui/docs/guides/gone", `gone.md or <a href="/ui/docs/guides/marks.md">docs/guides/marks.md</a>.`)
 }
 
 func TestSetup_ArchiveRange(t *testing.T) {

@@ -5,13 +5,17 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"cdcd/internal/health/status"
+	"cdcd/internal/problem"
 )
 
 // Status is the response of /status.
 type Status struct {
 	Ready   bool
-	Reasons map[string]string // reasons for not being ready, keyed by component
-	Parts   map[string]Part   // the node's components, keyed by name
+	Reasons map[string]string         // reasons for not being ready, keyed by component
+	Causes  map[string]problem.Report // like Reasons
+	Parts   map[string]Part           // the node's components, keyed by name
 	Cluster View
 }
 
@@ -45,6 +49,7 @@ type Placement struct {
 	LagSeconds                           float64
 	FromArchive                          bool
 	Source                               struct{ Archive Archive }
+	Run                                  status.RunReport
 }
 
 // Archive is the status of a connector's binlog archive.

@@ -15,7 +15,7 @@ const (
 )
 
 var (
-	reportingCall  = regexp.MustCompile(`^(New|Errorf?|Warn|withFix|(fail|fatal|warn|refuse|reject)(f|At)?|add(Error|Fatal|Problem|Warning))$`)
+	reportingCall  = regexp.MustCompile(`^(New|Errorf?|Locatef|Advise|Warn|withFix|(fail|fatal|warn|refuse|reject)(f|At)?|add(Error|Fatal|Problem|Warning))$`)
 	reportingField = regexp.MustCompile(`^(?i:text|message|fix)$`)
 	clauseEnd      = regexp.MustCompile(`; |[^.]\. [A-Z]`)
 )

@@ -141,7 +141,7 @@ func receiverOf(d *ast.FuncDecl) string {
 func (r *reader) values(v *ast.ValueSpec) {
 	for i, e := range v.Values {
 		call, ok := e.(*ast.CallExpr)
-		if !ok || !makesError(call) || i >= len(v.Names) {
+		if !ok || findFormat(call) == nil || i >= len(v.Names) {
 			ast.Inspect(e, r.visit)
 			continue
 		}
@@ -149,7 +149,7 @@ func (r *reader) values(v *ast.ValueSpec) {
 		if r.decodes && (r.internal || !v.Names[i].IsExported()) {
 			k = detail
 		}
-		r.add(k, call.Args[0])
+		r.add(k, findFormat(call))
 	}
 }
 
@@ -196,8 +196,10 @@ func (r *reader) visit(n ast.Node) bool {
 			r.add(logged, n.Args[0])
 		case name == "Log" && len(n.Args) > 1:
 			r.add(logged, n.Args[1])
-		case r.checks && (name == "fatal" || name == "warn" || name == "addProblem"):
+		case r.checks && name == "warn":
 			r.add(found, n.Args[1])
+		case r.checks && (name == "fatal" || name == "addProblem"):
+			r.add(found, n.Args[2])
 		}
 	case *ast.CompositeLit:
 		if t, ok := n.Type.(*ast.Ident); ok && t.Name == "Finding" {
@@ -229,13 +231,18 @@ func called(c *ast.CallExpr) string {
 	return ""
 }
 
-func makesError(c *ast.CallExpr) bool {
-	s, ok := c.Fun.(*ast.SelectorExpr)
-	if !ok || len(c.Args) == 0 {
-		return false
+// findFormat returns the message of a call that makes an error, or nil.
+func findFormat(c *ast.CallExpr) ast.Expr {
+	if name := called(c); len(c.Args) == 0 || (name != "New" && name != "Errorf") {
+		return nil
 	}
-	pkg, ok := s.X.(*ast.Ident)
-	return ok && (pkg.Name == "errors" && s.Sel.Name == "New" || pkg.Name == "fmt" && s.Sel.Name == "Errorf")
+	switch receiver := types.ExprString(c.Fun.(*ast.SelectorExpr).X); {
+	case receiver == "problem":
+		return c.Args[1]
+	case receiver == "errors", receiver == "fmt", strings.HasPrefix(receiver, "problem.Kind"), receiver == "failure()":
+		return c.Args[0]
+	}
+	return nil
 }
 
 var verbs = regexp.MustCompile(`%[-+#0-9.\[\]]*[a-zA-Z]`)

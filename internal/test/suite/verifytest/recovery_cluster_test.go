@@ -53,11 +53,13 @@ func (r *recovery) daemons() []*daemontest.Daemon {
 
 // connectorStatus returns the connector's status on whichever node runs it.
 func (r *recovery) connectorStatus() daemontest.Placement {
-	if r.nodes == nil {
-		part := r.Part(r.name)
-		return daemontest.Placement{Phase: part.Phase, Error: part.Error}
-	}
 	status, _ := r.Status()
+	if r.nodes == nil {
+		part := status.Connectors()[r.name]
+		placement := daemontest.Placement{Phase: part.Phase, Error: part.Error}
+		placement.Run.Cause = status.Causes["connector "+r.name]
+		return placement
+	}
 	return status.Cluster.Connectors[r.name]
 }
 

@@ -274,19 +274,20 @@ func (r *recovery) stop() {
 }
 
 // awaitError starts the daemon if necessary, and returns the connector's error that contains text.
-func (r *recovery) awaitError(text string) (message string) {
+func (r *recovery) awaitError(text string) (part daemontest.Placement) {
 	r.t.Helper()
 	if !r.Running() {
 		r.Start()
 	}
 	r.Until(20*time.Second, "the connector reports "+text, func() bool {
-		part := r.connectorStatus()
-		if message = part.Error; part.Phase == "failed" && !strings.Contains(message, text) {
+		part = r.connectorStatus()
+		message := part.Error
+		if part.Phase == "failed" && !strings.Contains(message, text) {
 			r.t.Fatalf("got %q, want an error with %q", message, text)
 		}
 		return strings.Contains(message, text)
 	})
-	return message
+	return part
 }
 
 var advisedReset = regexp.MustCompile(`cdcd offsets reset (?:--connector )?\S+ --to (?:'([^']+)'|(\w+))`)
@@ -295,9 +296,10 @@ var citedProcedure = regexp.MustCompile(`docs/guides/(?:runbook\.md)?([\w.]*#[\w
 
 // checkAdvice checks that the runbook's entry for an error links to the procedure. If the error
 // has its own advice, that must include or cite the procedure's commands, and no reset that the entry lacks.
-func (r *recovery) checkAdvice(message, anchor string, procedures map[string][]step) {
+func (r *recovery) checkAdvice(failed daemontest.Placement, anchor string, procedures map[string][]step) {
 	r.t.Helper()
-	remedy, _ := runbook.Load().Find(message)
+	message := failed.Error
+	remedy, _ := runbook.Load().Find(failed.Run.Cause.Code, "")
 	var linked []string
 	for a, procedure := range procedures {
 		if linksTo(remedy, a) {

@@ -6,9 +6,8 @@ import (
 	"strings"
 )
 
-// Find returns the remedy for an error or warning of a connector or node. If several fragments
-// match, it selects the longest one of the highest priority. It does not allocate.
-func (r *Runbook) Find(message string) (Remedy, bool) {
+// search returns the remedy of the longest fragment of the highest priority that matches a message.
+func (r *Runbook) search(message string) (Remedy, bool) {
 	var present trigramSet
 	present.add(message)
 	for i := range r.patterns {
@@ -100,10 +99,4 @@ func (t *trigramSet) mayContain(s string) bool {
 		}
 	}
 	return true
-}
-
-// NamesProcedure reports whether a message refers the user to a procedure in a guide. Other advice
-// could contradict that procedure.
-func NamesProcedure(message string) bool {
-	return strings.Contains(message, "follow docs/guides/")
 }
