@@ -9,4 +9,7 @@
 //   - the findings that a connector reports about its server at startup.
 //
 // An unnamed error either includes its own fix, or adds context to a named error.
+//
+// Other tests type-check the daemon. They require that codes and catalogue agree, that no remedy or decision
+// depends on the words of a message, and that advice to repair comes with a mark.
 package runbook

@@ -111,6 +111,10 @@ const (
 // IgnoreHarmfulDDL removes every mark that DDL sets, so that only the list of harmless DDL remains.
 const IgnoreHarmfulDDL Bug = "IgnoreHarmfulDDL"
 
+// Reworded replaces the words of every error message with its code, or removes them if it has none. It is
+// not a bug: cdcd must make the same decisions. It cannot be combined with one.
+const Reworded Bug = "Reworded"
+
 // Replace declares how to inject a bug. The second argument is a function or method of the
 // calling package. The third is a function literal that replaces it in builds with the bug. The
 // replacement can still call the original:

@@ -33,6 +33,8 @@ func Overlay(root, dir string, bugs ...Bug) (string, error) {
 			return fs.SkipDir
 		case d.Name() == mutationsFile:
 			return o.applyMutations(path)
+		case slices.Contains(bugs, Reworded):
+			return o.reword(root, path)
 		}
 		return nil
 	})
