@@ -657,4 +657,10 @@ components:
         gaps: {type: integer}
         unlisted: {type: boolean, description: "The archive has not been listed, so bytes, segments and gaps are unknown"}
         positionLost: {type: boolean, description: Neither the archive nor the server has a needed part of the binlog}
-    Error: {type: object, properties: {error_code: {type: integer}, message: {type: string}}}
+    Error: {type: object, properties: {error_code: {type: integer}, message: {type: string}, cause: {$ref: "#/components/schemas/Cause"}}}
+    Cause:
+      description: Identifies an error, whose message may change between releases. Not every error has one.
+      type: object
+      properties:
+        code: {type: string, description: "The error's entry at /ui/runbook#messages, such as cluster.unavailable."}
+        subject: {type: string, description: "The tables, contract or property that the error concerns."}
