@@ -46,7 +46,7 @@ func (h clusterHandler) serveChange(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if err := request.Validate(); err != nil {
-		connect.Refuse(w, &connect.Problem{Code: http.StatusBadRequest, Message: err.Error()})
+		connect.Refuse(w, connect.ProblemOf(http.StatusBadRequest, err))
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), clusterChangeTimeout)

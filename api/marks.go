@@ -37,7 +37,7 @@ func (h markHandler) serveList(w http.ResponseWriter, r *http.Request) {
 func (h markHandler) serveClear(w http.ResponseWriter, r *http.Request) {
 	serveRequest(w, r, func(ctx context.Context, name string, request status.ClearRequest) (status.ClearResponse, error) {
 		if err := request.Validate(); err != nil {
-			return status.ClearResponse{}, &connect.Problem{Code: http.StatusBadRequest, Message: err.Error()}
+			return status.ClearResponse{}, connect.ProblemOf(http.StatusBadRequest, err)
 		}
 		log := h.log.With(zap.String("connector", name), zap.String("by", request.By), zap.String("user", h.access.Name(r)), zap.String("remote", r.RemoteAddr))
 		response, err := h.connectors.ClearMarks(ctx, name, request)

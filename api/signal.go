@@ -49,7 +49,7 @@ func (s signalHandler) serveSignal(w http.ResponseWriter, r *http.Request) {
 		if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
 			code, err = http.StatusRequestEntityTooLarge, fmt.Errorf("the signal exceeds the limit of %d bytes", tooLarge.Limit)
 		}
-		connect.Refuse(w, &connect.Problem{Code: code, Message: err.Error()})
+		connect.Refuse(w, connect.ProblemOf(code, err))
 		return
 	}
 	if refusal := s.access.Check(r, access.Administer); refusal != nil {

@@ -40,7 +40,7 @@ func (h verificationHandler) serveStart(w http.ResponseWriter, r *http.Request) 
 			return status.QueueResponse{}, refusal
 		}
 		if err := request.Validate(); err != nil {
-			return status.QueueResponse{}, &connect.Problem{Code: http.StatusBadRequest, Message: err.Error()}
+			return status.QueueResponse{}, connect.ProblemOf(http.StatusBadRequest, err)
 		}
 		h.auditLogger(r).Info("verification requested through the HTTP API", zap.Bool("repair", request.Repair), zap.Bool("marked", request.Marked),
 			zap.Int("total", len(request.Tables)), zap.Strings("tables", request.Tables[:min(len(request.Tables), marksPerLine)]))
@@ -51,7 +51,7 @@ func (h verificationHandler) serveStart(w http.ResponseWriter, r *http.Request) 
 func (h verificationHandler) serveApprove(w http.ResponseWriter, r *http.Request) {
 	serveRequest(w, r, func(ctx context.Context, name string, request status.ApproveRequest) (status.QueueResponse, error) {
 		if err := request.Validate(); err != nil {
-			return status.QueueResponse{}, &connect.Problem{Code: http.StatusBadRequest, Message: err.Error()}
+			return status.QueueResponse{}, connect.ProblemOf(http.StatusBadRequest, err)
 		}
 		for repairs := range slices.Chunk(request.Repairs, marksPerLine) {
 			h.auditLogger(r).Info("approval of repairs requested through the HTTP API", zap.Int("total", len(request.Repairs)), zap.Reflect("repairs", repairs))

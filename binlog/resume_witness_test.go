@@ -15,6 +15,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/problem"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/test/env/wait"
 	"cdcd/schema"
@@ -131,7 +132,7 @@ func (r *replica) resume(cfg Config) ([]string, error) {
 
 func (r *replica) expectStop(cfg Config, advice string) {
 	r.t.Helper()
-	if rows, err := r.resume(cfg); len(rows) > 0 || !errors.Is(err, ErrReplaced) || !strings.Contains(err.Error(), advice) {
+	if rows, err := r.resume(cfg); len(rows) > 0 || !errors.Is(err, ErrReplaced) || !strings.Contains(problem.Explain(err, "shop").Error(), advice) {
 		r.t.Errorf("got %q and %v, want ErrReplaced with %q", rows, err, advice)
 	}
 }

@@ -106,7 +106,7 @@ func examineCandidates(ctx context.Context, x *failover.Examiner, results []Chec
 			continue
 		}
 		if err := x.Examine(ctx, e); err != nil {
-			results[i].Found = append(results[i].Found, event.Finding{Fatal: true, Text: err.Error()})
+			results[i].Found = append(results[i].Found, event.Finding{Fatal: true, Text: problem.Explain(err, x.Config.Name).Error()})
 		} else {
 			usable = true
 		}

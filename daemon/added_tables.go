@@ -147,7 +147,7 @@ func (c configChange) movedTables(ctx context.Context) (tables, commands []strin
 func (c configChange) parse() (config.Config, error) {
 	cfg, err := ParseConnector(zap.NewNop(), c.worker, c.name, c.props)
 	if err != nil {
-		return cfg, &connect.Problem{Code: http.StatusBadRequest, Message: err.Error()}
+		return cfg, connect.ProblemOf(http.StatusBadRequest, err)
 	}
 	return cfg, nil
 }

@@ -64,7 +64,7 @@ func (c *configCheck) checkAll(ctx context.Context, path string, log *zap.Logger
 	s, err := parseSettings(c.Config, worker, nil, log)
 	c.add("", err)
 	if _, invalid := s.Kafka.SASL.NewMechanism(); err == nil {
-		c.add("kafka.sasl.mechanism: ", invalid)
+		c.add("kafka.sasl.mechanism: ", problem.Kind{Subject: "kafka.sasl.mechanism"}.Wrap(invalid))
 	}
 	c.add("", c.checkNodePulsar(worker.References, log))
 
@@ -182,7 +182,8 @@ var sinkDependencies = map[string][]string{
 // the parser received an unresolved reference.
 func (c *configCheck) isCausedByReference(err error) bool {
 	k := problem.Of(err)
-	section, name, _ := strings.Cut(k.Subject, ".")
+	subject, _, _ := strings.Cut(k.Subject, ":") // an option of a JAAS line may follow
+	section, name, _ := strings.Cut(subject, ".")
 	props := c.Kafka
 	if section == pulsarType {
 		props = c.Pulsar

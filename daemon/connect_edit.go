@@ -67,7 +67,7 @@ func (c connectWorker) EditState(ctx context.Context, name string, r edit.Reques
 // asProblem sets the HTTP status of an error that matches one of the causes.
 func asProblem(err error, code int, causes ...error) error {
 	if slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) }) {
-		return &connect.Problem{Code: code, Message: err.Error()}
+		return connect.ProblemOf(code, err)
 	}
 	return err
 }

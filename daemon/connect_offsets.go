@@ -9,6 +9,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector"
 	"cdcd/connector/config"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 	"cdcd/source"
 )
@@ -113,7 +114,7 @@ func (c connectWorker) MoveAndDescribe(ctx context.Context, name string, to conn
 		err = wrapUnavailable(h.Apply(ctx, plan))
 	}
 	if errors.Is(err, source.ErrNoPlace) || errors.Is(err, binlog.ErrBadGTID) || errors.Is(err, connector.ErrNoReset) {
-		return "", &connect.Problem{Code: 400, Message: err.Error()}
+		return "", connect.ProblemOf(400, problem.Explain(err, name))
 	}
 	return plan.Summary, err
 }

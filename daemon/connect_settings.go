@@ -52,7 +52,7 @@ func (c connectWorker) Configure(ctx context.Context, name string, config proper
 	config = c.settings.Config.PinDestination(config)
 	sealed, err := sealConfig(c.key, name, config)
 	if err != nil {
-		return &connect.Problem{Code: 400, Message: err.Error()}
+		return connect.ProblemOf(400, err)
 	}
 	var revision uint64
 	var stored []byte

@@ -3,7 +3,6 @@ package daemon
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/sink/pulsar"
 	"cdcd/sink/target"
 )
@@ -101,7 +101,7 @@ func resolvePulsar(refs property.References, props map[string]string, resolved m
 			err = errors.New("the reference is empty")
 		}
 		if err != nil {
-			return fmt.Errorf("%s%s: %w", nodePulsarPrefix, name, err)
+			return problem.Kind{Subject: nodePulsarPrefix + name}.Errorf("%s%s: %w", nodePulsarPrefix, name, err)
 		}
 		props[name] = value
 	}
@@ -144,9 +144,9 @@ func (c Config) checkConnectorPulsar(cfg config.Config) (warnings []property.War
 		e, _ := errors.AsType[*pulsar.PropertyError](one)
 		switch _, own := cfg.SinkOptions[e.Name]; {
 		case own || c.Pulsar[e.Name] == "":
-			errs = append(errs, property.Error{Name: pulsarPrefix + e.Name, Text: e.Err.Error()})
+			errs = append(errs, property.Error{Name: pulsarPrefix + e.Name, Text: e.Err.Error(), Code: problem.Of(e).Code})
 		case !strings.Contains(c.Pulsar[e.Name], "${"):
-			errs = append(errs, property.Error{Name: pulsarPrefix + e.Name, Text: e.Err.Error() + " (inherited from cdcd.yaml)"})
+			errs = append(errs, property.Error{Name: pulsarPrefix + e.Name, Text: e.Err.Error() + " (inherited from cdcd.yaml)", Code: problem.Of(e).Code})
 		}
 	}
 	return warnings, errs

@@ -11,7 +11,6 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/health/status"
-	"cdcd/internal/problem"
 	"cdcd/internal/verify"
 	"cdcd/internal/verify/repair"
 	"cdcd/offsets"
@@ -120,7 +119,7 @@ func (c *RemoteConnector) load(ctx context.Context) (appliedConnector, error) {
 	case stored.Config == nil:
 		return a, fmt.Errorf("%w: it was deleted, or the leader runs an older release", repair.ErrRejected)
 	case c.sealed != nil && !bytes.Equal(stored.Config, c.sealed):
-		return a, problem.Kind{Advice: problem.Advise("run the command again")}.Errorf("%w: its configuration has changed", repair.ErrRejected)
+		return a, fmt.Errorf("%w: its configuration has changed; verify it again", repair.ErrRejected)
 	}
 	return a, nil
 }

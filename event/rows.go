@@ -6,7 +6,8 @@ import (
 )
 
 // ErrDamaged means that an event does not contain valid rows for its table.
-var ErrDamaged = problem.New("binlog.undecodable", "the rows cannot be decoded")
+var ErrDamaged = problem.Kind{Code: "binlog.undecodable", Generic: true}.
+	New("the rows cannot be decoded")
 
 // Op is the kind of a change, as Debezium's op field prints it.
 type Op byte

@@ -24,6 +24,12 @@ type Problem struct { //nolint:errname // named as an HTTP response, not as an e
 // Error returns the message.
 func (p *Problem) Error() string { return p.Message }
 
+// ProblemOf returns the response for an error, with an HTTP status code.
+func ProblemOf(code int, err error) *Problem {
+	cause := problem.ReportOf(err)
+	return &Problem{code, problem.Explain(err, problem.Placeholder).Error(), problem.Report{Code: cause.Code, Subject: cause.Subject}}
+}
+
 func newProblem(code int, format string, args ...any) *Problem {
 	return &Problem{Code: code, Message: fmt.Sprintf(format, args...)}
 }
@@ -44,8 +50,7 @@ func Answer(w http.ResponseWriter, code int, body any) {
 func Refuse(w http.ResponseWriter, err error) {
 	p, ok := errors.AsType[*Problem](err)
 	if !ok {
-		k := problem.ReportOf(err)
-		p = &Problem{statusCode(err), problem.Explain(err, problem.Placeholder).Error(), problem.Report{Code: k.Code, Subject: k.Subject}}
+		p = ProblemOf(statusCode(err), err)
 	}
 	Answer(w, p.Code, p)
 }

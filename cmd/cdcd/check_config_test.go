@@ -99,6 +99,7 @@ func TestCheckConfig_ResolvesNothing(t *testing.T) {
 	for _, sink := range []string{
 		kafka + "security.protocol: REF, sasl.jaas.config: REF, acks: REF, ssl.truststore.certificates: REF}",
 		kafka + "security.protocol: SASL_SSL, sasl.mechanism: REF, sasl.jaas.config: 'M required;'}",
+		kafka + "security.protocol: SASL_SSL, sasl.mechanism: REF, sasl.jaas.config: 'M required username=u password=p;'}",
 		kafka + "security.protocol: SASL_SSL, sasl.mechanism: OAUTHBEARER, sasl.oauthbearer.token.endpoint.url: REF}",
 		kafka + "ssl.keystore.location: doc.go, ssl.keystore.password: REF, ssl.truststore.location: REF}",
 		kafka + "security.protocol: SASL_SSL, sasl.mechanism: PLAIN, sasl.jaas.config: REF}\nworker: {debezium.version: REF, " +

@@ -14,6 +14,7 @@ import (
 	"cdcd/internal/health/runbook"
 	"cdcd/internal/health/status"
 	"cdcd/internal/problem"
+	"cdcd/internal/problem/frozen"
 )
 
 // keepConnector removes all other connectors from the status. The node's own problems remain.
@@ -53,7 +54,7 @@ func (s nodeStatus) remedyLines(name string) []string {
 	if run := s.Cluster.Connectors[name].Run; run != nil && s.Reasons[part] == "" {
 		cause = run.Cause
 	}
-	if reason == "" || cause.Procedure {
+	if reason == "" || frozen.Recognize(cause, reason).Procedure {
 		return nil
 	}
 	remedy, found := runbook.Load().Find(cause.Code, reason)

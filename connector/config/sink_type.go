@@ -120,7 +120,7 @@ func (p *parser) checkSink(w Worker) {
 	warnings, errs := w.CheckSink(p.config)
 	p.warnings = append(p.warnings, warnings...)
 	for _, e := range errs {
-		if strings.HasPrefix(e.Text, "unknown property") { // even if the value is an unresolved reference
+		if e.Code == "config.property-name" { // even if the value is an unresolved reference
 			p.errs = append(p.errs, e)
 			continue
 		}

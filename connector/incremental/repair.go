@@ -138,7 +138,7 @@ func (o repairOptions) newJob(r repair.Request, table *schema.Table) (*repairJob
 	case table == nil || table.ID != r.Table || !cfg.Filter.Table(r.Table):
 		return nil, errors.New("the table does not exist or is not captured; check its name and table.include.list")
 	case r.Version != 0 && r.Version != table.Version:
-		return nil, errors.New("its definition has changed during the verification")
+		return nil, errors.New("its definition has changed during the verification; verify it again")
 	case cfg.Snapshot.Select(r.Table) != "" && !r.DeleteOnly:
 		return nil, errors.New("a repair would bypass snapshot.select.statement.overrides; use cdcd snapshot --blocking instead")
 	}

@@ -105,14 +105,10 @@ func (m Mark) NeedsLevel5() bool {
 	return m.Obstacle != Obstacle{} || m.OnlyRemoves || m.Reason == Unverified
 }
 
-// HidingEdit is the stored [Mark.Cause] of an edit that hides or reveals a column. Later causes do not
-// replace it.
-const HidingEdit = "an edit changed which values are hidden"
-
 // SnapshotRepairs reports whether a snapshot, which publishes no deletes, can clear the mark.
 func (m Mark) SnapshotRepairs() bool {
 	// A snapshot replaces neither the records of removed rows nor those without a key.
-	keepsHidden := m.Cause == HidingEdit && (m.Refusal() == "" || m.Obstacle.Remedy != "" || m.Unverifiable == frozen.Keyless)
+	keepsHidden := m.Cause == frozen.HidingEdit && (m.Refusal() == "" || m.Obstacle.Remedy != "" || m.Unverifiable == frozen.Keyless)
 	return m.KeepsKeysValid() && !keepsHidden
 }
 

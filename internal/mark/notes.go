@@ -6,6 +6,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/internal/mark/note"
+	"cdcd/internal/problem/frozen"
 )
 
 // ReadNote implements [note.Reader].
@@ -47,14 +48,11 @@ func (s *storage) locked() lockedNotes { return lockedNotes{&s.set, s} }
 
 func (l lockedNotes) WriteNote(n note.Name, value string) { l.storage.setEntry(n.String(), value) }
 
-// LostNote is the stored [Mark.Cause] of [Recorder.Evict]. It does not replace an earlier cause.
-const LostNote = "cdcd has lost a fact that it had stored about the topic"
-
 // Evict deletes a note that is still needed, and sets the mark that its kind declares.
 func (r *Recorder) Evict(n note.Name) {
 	loss, o := n.Loss()
 	r.cfg.Logger.Info("discarded a note", zap.Stringer("note", n))
-	m := Mark{Key: Key{o, Reason(loss)}, Cause: LostNote, Time: time.Now().UTC()}
+	m := Mark{Key: Key{o, Reason(loss)}, Cause: frozen.LostNote, Time: time.Now().UTC()}
 	m.KeyChanged = m.Reason == Values // such a note may have revealed other keys, which no snapshot removes
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -9,6 +9,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/internal/mark/note"
+	"cdcd/internal/problem/frozen"
 	"cdcd/schema"
 )
 
@@ -165,7 +166,7 @@ func (r *Recorder) mark(marked []Output, m Mark, recurs bool) []Output {
 		return append(marked, m.Output)
 	}
 	old, known := r.set.marks[m.Key]
-	if old.Cause == HidingEdit || (known && m.Cause == LostNote) {
+	if old.Cause == frozen.HidingEdit || (known && m.Cause == frozen.LostNote) {
 		m.Cause = old.Cause
 	}
 	m.Unverifiable = cmp.Or(m.Unverifiable, old.Unverifiable)

@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/internal/mark/note"
+	"cdcd/internal/problem/frozen"
 	"cdcd/internal/test/env/virtual"
 	"cdcd/schema"
 )
@@ -338,7 +339,7 @@ func TestEvict_KeepsEarlierCause(t *testing.T) {
 	g.commit(Of(Source, tableID("a")))
 	g.Evict(note.FormerPosition.Name)
 	g.expect("a source, b source")
-	if marks := g.List(); marks[0].Cause != "cause" || marks[1].Cause != LostNote || marks[1].KeyChanged {
+	if marks := g.List(); marks[0].Cause != "cause" || marks[1].Cause != frozen.LostNote || marks[1].KeyChanged {
 		t.Errorf("got the marks %+v", marks)
 	}
 }

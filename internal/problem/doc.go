@@ -2,8 +2,8 @@
 //
 // An error declares its [Kind] where it arises:
 //
-//	var ErrPurged = problem.Kind{Code: "position.purged", Link: problem.BinlogLink, Loss: problem.Purged}.
-//		New("the server no longer has this part of its binlog")
+//	var ErrTimeout = problem.Kind{Code: "source.connection-lost", Retry: problem.Always, Class: problem.Source}.
+//		New("timed out waiting for the server")
 //
 // Callers wrap it with %w as usual, and errors.Is still finds it. [Of] combines the kinds in a chain. An
 // error that declares nothing is not retried, unless it is one of the library errors in library.go.

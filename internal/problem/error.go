@@ -5,38 +5,56 @@ import (
 	"fmt"
 )
 
-// Error is an error with a kind.
-type Error struct {
-	Kind
-	Err error
-}
-
-func (e *Error) Error() string { return e.Err.Error() }
-
-// Unwrap returns e.Err.
-func (e *Error) Unwrap() error { return e.Err }
-
-// Problem implements [Typed].
-func (e *Error) Problem() Kind { return e.Kind }
-
 // Typed is an error that declares a kind. An error type implements it if the kind depends on its fields.
 type Typed interface {
 	error
 	Problem() Kind
 }
 
+// leafError, wrapError and wrapErrors unwrap as the results of [fmt.Errorf] do. A caller that looks for a root
+// cause thus finds a sentinel, and not its text.
+type (
+	leafError struct {
+		kind Kind
+		err  error
+	}
+	wrapError struct {
+		leafError
+		cause error
+	}
+	wrapErrors struct { //nolint:errname // as in package fmt
+		leafError
+		causes []error
+	}
+)
+
+func (e *leafError) Error() string    { return e.err.Error() }
+func (e *leafError) Problem() Kind    { return e.kind }
+func (e *wrapError) Unwrap() error    { return e.cause }
+func (e *wrapErrors) Unwrap() []error { return e.causes }
+
 // New returns an error of kind k with a constant message.
-func (k Kind) New(text string) error { return &Error{k, errors.New(text)} }
+func (k Kind) New(text string) error { return &leafError{k, errors.New(text)} }
 
 // Errorf is like [fmt.Errorf], for an error of kind k.
-func (k Kind) Errorf(format string, args ...any) error { return &Error{k, fmt.Errorf(format, args...)} }
+func (k Kind) Errorf(format string, args ...any) error {
+	e := leafError{k, fmt.Errorf(format, args...)}
+	switch causes := causesOf(e.err); len(causes) {
+	case 0:
+		return &e
+	case 1:
+		return &wrapError{e, causes[0]}
+	default:
+		return &wrapErrors{e, causes}
+	}
+}
 
 // Wrap returns err with kind k and the same message, or nil if err is nil.
 func (k Kind) Wrap(err error) error {
 	if err == nil {
 		return nil
 	}
-	return &Error{k, err}
+	return &wrapError{leafError{k, err}, err}
 }
 
 // New returns an error that declares only a code.

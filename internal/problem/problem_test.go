@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/go-mysql-org/go-mysql/mysql"
@@ -119,5 +120,17 @@ func TestReportOf_RevealsNoMoreThanMessage(t *testing.T) {
 	}
 	if r, details := ReportOf(redactedError{err}), Details(redactedError{err}); r != (Report{}) || details != nil {
 		t.Errorf("got %+v, %v", r, details)
+	}
+}
+
+func TestErrorf_UnwrapsAsFmtDoes(t *testing.T) {
+	sentinel := New("a.b", "lost")
+	for format, want := range map[string][]error{"%v%v": nil, "%w%v": {sentinel}, "%w%w": {sentinel, io.EOF}} {
+		if got := causesOf(Errorf("a.c", format, sentinel, io.EOF)); !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", format, got, want)
+		}
+	}
+	if cause := errors.Unwrap(sentinel); cause != nil {
+		t.Errorf("a sentinel wraps %v", cause)
 	}
 }

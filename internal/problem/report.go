@@ -65,8 +65,8 @@ func measureContext(err error) (n int) {
 
 // contextOf returns the text that [Locatef] has put before the last wrapped error.
 func contextOf(located error) string {
-	causes := causesOf(causesOf(located)[0])
-	if len(causes) == 0 {
+	causes := causesOf(located)
+	if len(causes) == 0 || causes[len(causes)-1] == nil {
 		return ""
 	}
 	context, ok := strings.CutSuffix(located.Error(), causes[len(causes)-1].Error())

@@ -9,6 +9,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/repair"
 	"cdcd/offsets"
 )
@@ -117,7 +118,7 @@ func (v *verifier) updateMarks(ctx context.Context) {
 		remaining, err = v.listMarks(ctx)
 	}
 	if err != nil {
-		v.report.MarksError = err.Error()
+		v.report.MarksError = problem.Explain(err, v.Config.Name).Error()
 	}
 	v.reportRemaining(remaining)
 }

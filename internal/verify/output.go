@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"cdcd/internal/mark"
+	"cdcd/internal/problem/frozen"
 	"cdcd/internal/server"
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/decide"
@@ -120,10 +120,10 @@ func (r *outputRun) newComparison(ctx context.Context) (_ *comparison, err error
 
 func (r *outputRun) id() outputID { return outputID{r.output.Table.ID, r.output.Name} }
 
-// applyEditTime passes the time of a [mark.HidingEdit] to the comparers, and returns it.
+// applyEditTime passes the time of a [frozen.HidingEdit] to the comparers, and returns it.
 func (r *outputRun) applyEditTime() time.Time {
 	for _, m := range r.checkpoint.marks[r.id()] {
-		if m.Cause == mark.HidingEdit {
+		if m.Cause == frozen.HidingEdit {
 			r.table.comparer.SetEditTime(m.Time)
 			r.topic.comparer.SetEditTime(m.Time)
 			return m.Time

@@ -164,7 +164,12 @@ func (r *Result) summarize(marks []mark.Mark) repair.Summary {
 	case r.Repaired > 0:
 		s.Verdict = repair.Repaired
 	}
-	if s.Reason = cmp.Or(r.Skipped, r.Uncompared, r.RepairRefused); strings.HasPrefix(kept, s.Reason) || strings.HasPrefix(s.Reason, kept) {
+	refused := r.RepairRefused
+	if r.Decision.Action == decide.Refuse {
+		refused = r.advise(r.Decision.Reason, r.Decision.Remedy, r.flags.forStatus())
+	}
+	s.Reason = cmp.Or(r.Skipped, r.Uncompared, refused)
+	if strings.HasPrefix(kept, s.Reason) || strings.HasPrefix(s.Reason, kept) {
 		s.Reason = max(s.Reason, kept)
 	} else {
 		s.Reason += "; " + kept

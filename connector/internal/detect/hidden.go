@@ -12,6 +12,7 @@ import (
 	"cdcd/internal/hide/edit"
 	"cdcd/internal/mark"
 	"cdcd/internal/mark/note"
+	"cdcd/internal/problem/frozen"
 	"cdcd/schema"
 	"cdcd/sink/contract"
 )
@@ -39,7 +40,7 @@ func (s *Start) EditHiding(ctx context.Context) error {
 			byKeyChange[changed] = append(byKeyChange[changed], o)
 		}
 		for changed, outputs := range byKeyChange {
-			s.marks.Add(mark.Cause{Reason: mark.Values, Outputs: outputs, Rekeys: changed}, mark.HidingEdit)
+			s.marks.Add(mark.Cause{Reason: mark.Values, Outputs: outputs, Rekeys: changed}, frozen.HidingEdit)
 		}
 	}
 	note.HidingRules.Set(s.marks, edit.Encode(s.connector, s.Recorder.Key, rules))

@@ -7,6 +7,7 @@ import (
 
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem/frozen"
 )
 
 // Marks describes a connector's marks in one line.
@@ -66,9 +67,9 @@ func Fix(m status.Mark) []mark.Step {
 		text = "An ordinary repair does not end it (" + m.Refusal() + "). Delete all keys that have no row:"
 	case remedy == mark.BySnapshot:
 		text = refusal + ". Use a snapshot:"
-	case m.Cause == mark.HidingEdit && m.Obstacle.Remedy == mark.ByDismissal:
+	case m.Cause == frozen.HidingEdit && m.Obstacle.Remedy == mark.ByDismissal:
 		text = refusal + ", so newly hidden values remain. Replace the topic, and dismiss the mark:"
-	case m.Cause == mark.HidingEdit:
+	case m.Cause == frozen.HidingEdit:
 		text = refusal + ", so newly hidden values remain. Rebuild the topic, and dismiss the mark:"
 	default:
 		text = refusal + ". Check its consumers, and dismiss the mark:"

@@ -71,7 +71,7 @@ func (o observation) listFindings() (all []finding) {
 		add("", status.Failing, "cluster.unassigned", "the connector is not assigned to a node; check that a node is live and not drained")
 	case o.state == stateFailed, o.state == stateRetrying:
 		link := cmp.Or(o.run.FailedLink, string(frozen.FindLink(o.Error)))
-		all = append(all, finding{link: link, health: status.Failing, text: o.Error, cause: o.run.Cause})
+		all = append(all, finding{link: link, health: status.Failing, text: o.Error, cause: frozen.Recognize(o.run.Cause, o.Error)})
 	}
 	add(status.BinlogLink, status.Failing, o.run.UnloggedCode, o.run.Unlogged)
 	all = append(append(all, serverFindings(o.source)...), archiveFindings(o.source.Archive)...)

@@ -16,6 +16,14 @@ const (
 	Unordered         = "the table has no key by which its rows can be read in order"
 )
 
+// The stored causes of marks that affect a repair.
+const (
+	// HidingEdit is for an edit that hides or reveals a column. Later causes do not replace it.
+	HidingEdit = "an edit changed which values are hidden"
+	// LostNote is for an evicted note. It does not replace an earlier cause.
+	LostNote = "cdcd has lost a fact that it had stored about the topic"
+)
+
 // ExcludedSources is the stored reason why no repair writes if the server has transactions that the stream omits.
 const ExcludedSources = "a repair would publish the changes that gtid.source.includes or gtid.source.excludes omits; " +
 	"if those sources no longer write, set gtid.source.filter.dml.events=false"
@@ -46,9 +54,13 @@ func QuotesUnopened(message string) bool {
 // Recognize returns r, or the report for a message of release 0.4 or earlier if r has no code. It knows
 // only the messages on which a decision depends.
 func Recognize(r problem.Report, message string) problem.Report {
+	if r.Code != "" {
+		return r
+	}
+	r.Procedure = r.Procedure || strings.Contains(message, "follow docs/guides/")
+	r.Resumes = r.Resumes || strings.Contains(message, "cdcd connectors resume ")
 	_, tables, isUncaptured := strings.Cut(message, "the signal names tables that are not captured: ")
 	switch {
-	case r.Code != "":
 	case isUncaptured:
 		r.Code, r.Subject = "request.signal-refused", tables
 	case strings.HasSuffix(message, "the connector is not streaming"):

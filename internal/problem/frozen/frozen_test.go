@@ -10,8 +10,8 @@ import (
 )
 
 func TestSentences_NeverChange(t *testing.T) {
-	all := []string{UnknownDefinition, Outbox, NoStream, Overridden, Keyless, Unordered, ExcludedSources, SharedKeys, Forgotten, NoKey, WrongKey}
-	if got := fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(all, "\n")))); got != "e5b2c0894fa77878" {
+	all := []string{UnknownDefinition, Outbox, NoStream, Overridden, Keyless, Unordered, ExcludedSources, SharedKeys, Forgotten, NoKey, WrongKey, HidingEdit, LostNote}
+	if got := fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(all, "\n")))); got != "5f56ca584d70895b" {
 		t.Errorf("got the checksum %s; stored data and earlier releases contain the former sentences", got)
 	}
 }
@@ -24,6 +24,8 @@ func TestRecognize(t *testing.T) {
 		"the cluster must be finalized first: upgrade all nodes":       {Code: "cluster.not-finalized"},
 		"cannot start the requested incremental snapshot: no GTIDs":    {Code: "snapshot.cannot-start"},
 		"another error": {},
+		"use a server that has it, or follow docs/guides/disasters.md#purged-binlog": {Procedure: true},
+		"the offsets reset, cdcd connectors resume shop":                             {Resumes: true},
 	} {
 		if got := Recognize(problem.Report{}, message); got != want {
 			t.Errorf("%s: got %+v, want %+v", message, got, want)

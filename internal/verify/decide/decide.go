@@ -5,6 +5,7 @@ import (
 
 	"cdcd/internal/health/humanize"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem/frozen"
 	"cdcd/internal/verify/repair"
 )
 
@@ -184,8 +185,8 @@ func waitForHistory(s *Situation, _ *Decision) string {
 	approved := s.Guards.Approval.Through
 	isUnapproved := func(m mark.Mark) bool { return m.Reason == mark.Source && m.Serial > approved }
 	switch {
-	case s.hasMark(func(m mark.Mark) bool { return isUnapproved(m) && m.Cause == mark.LostNote }):
-		return mark.LostNote
+	case s.hasMark(func(m mark.Mark) bool { return isUnapproved(m) && m.Cause == frozen.LostNote }):
+		return frozen.LostNote
 	case s.hasMark(isUnapproved):
 		return "the server lacks transactions that were published"
 	case s.Guards.Unproven > approved:

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cdcd/internal/mark"
+	"cdcd/internal/problem/frozen"
 	"cdcd/internal/verify/repair"
 )
 
@@ -182,7 +183,7 @@ func TestDecide(t *testing.T) {
 	f("old values", "wait 0 0 1", "another database", Counts{Different: 1}, marked(mark.Skipped), oldRecords)
 	f("old values, approved", "run 0 0 1", "", Counts{Different: 1}, oldRecords, approved(Approval{Writes: 1}))
 	f("source, only writes", "wait 0 1 0", "lacks transactions", Counts{Missing: 1}, marked(mark.Source), unproven)
-	f("lost note", "wait 0 1 0", mark.LostNote, Counts{Missing: 1}, marked(mark.Source), unproven, func(s *Situation) { s.Marks[0].Cause = mark.LostNote })
+	f("lost note", "wait 0 1 0", frozen.LostNote, Counts{Missing: 1}, marked(mark.Source), unproven, func(s *Situation) { s.Marks[0].Cause = frozen.LostNote })
 	f("source dismissed", "wait 0 0 1", "another database", Counts{Different: 1}, marked(mark.Skipped), unproven)
 	f("source approved", "run 20 0 0", "", Counts{Extra: 20}, live(20), empty, marked(mark.Source), unproven, approved(Approval{Deletes: 20, Through: 9}))
 	f("source after approval", "wait 1 0 0", "lacks transactions", Counts{Extra: 1}, marked(mark.Source), unproven, approved(Approval{Deletes: 20, Through: 8}))
@@ -237,7 +238,7 @@ func TestKeeps_NamesRemedyThatWorks(t *testing.T) {
 			t.Errorf("%s: got %s because of %q, want %s", name, m.Remedy(), reason, want)
 		}
 	}
-	hiding := with(mark.Mark{Key: mark.Key{Reason: mark.Values}, Cause: mark.HidingEdit})
+	hiding := with(mark.Mark{Key: mark.Key{Reason: mark.Values}, Cause: frozen.HidingEdit})
 	f("other key bytes after DDL", mark.ByRebuild, Counts{Stranded: 1}, marked(mark.Verify), altered())
 	f("difference", mark.ByRepair, Counts{Extra: 1}, marked(mark.Removed))
 	f("omitted rows", mark.ByRepair, Counts{Omitted: 1}, marked(mark.Target))

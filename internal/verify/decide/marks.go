@@ -3,6 +3,7 @@ package decide
 import (
 	"cdcd/internal/health/humanize"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem/frozen"
 )
 
 // Keeps returns the reason why the comparison does not clear m, and the next step, or [Clear]. d is the result of Decide.
@@ -58,7 +59,7 @@ func (s *Situation) keepsHidden(m mark.Mark) (string, Remedy) {
 		return "the topic keeps " + humanize.Plural(int(keys), kind) + " whose records may contain hidden values"
 	}
 	switch t := &s.Topic; {
-	case m.Cause != mark.HidingEdit:
+	case m.Cause != frozen.HidingEdit:
 	case t.HiddenKey != "":
 		return "the record keys contain the hidden column " + t.HiddenKey + ", which message.key.columns must omit", Rebuild
 	case t.HiddenFiltered > 0:

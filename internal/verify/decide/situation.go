@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cdcd/internal/mark"
+	"cdcd/internal/problem/frozen"
 	"cdcd/internal/verify/repair"
 )
 
@@ -174,7 +175,7 @@ func (s *Situation) reports(m mark.Mark) Set {
 	if MayStrandKeys(m) {
 		set |= SetOf(Stranded)
 	}
-	if m.Cause == mark.HidingEdit && !m.SnapshotRepairs() {
+	if m.Cause == frozen.HidingEdit && !m.SnapshotRepairs() {
 		set |= SetOf(Revealing)
 	}
 	return set

@@ -99,3 +99,9 @@ func BuildMutant(t testing.TB, bugs ...mutant.Bug) (path string) {
 	}
 	return path
 }
+
+// BuildReworded builds cdcd with error messages that are only codes.
+func BuildReworded(t testing.TB) (path string) {
+	t.Helper()
+	return BuildMutant(t, mutant.Reworded)
+}

@@ -17,13 +17,13 @@ var readsForeignText = []string{
 	"sink/pulsar/reader.go", "sink/pulsar/size.go", "sink/registry/avro.go", "source/errors.go", "source/server.go", "source/tls.go",
 }
 
-// arrangesText lists the files that search a message only for the message of its cause, to lay it out.
-var arrangesText = []string{"daemon/config_check.go", "internal/problem/report.go"}
+// arrangesText lists the files that search a message only for the message of its cause or for a secret, to lay it out or redact it.
+var arrangesText = []string{"connector/rewind.go", "internal/cloud/awsauth/rds.go", "daemon/config_check.go", "internal/problem/report.go"}
 
 const frozenSentences = "internal/problem/frozen/frozen.go"
 
 var (
-	searchCall = regexp.MustCompile(`^(strings\.(Contains|Has|Cut|Index|EqualFold)|\(\*regexp\.Regexp\)\.(Match|Find))`)
+	searchCall = regexp.MustCompile(`^(strings\.(Contains|Has|Cut|Index|EqualFold)|\(\*strings\.Replacer\)\.|\(\*regexp\.Regexp\)\.(Match|Find))`)
 	// fixedText excludes a comparison of two errors, which only detects a repetition.
 	fixedText = regexp.MustCompile(`"[^"]+"|\b[eE]rr[A-Z]\w*\.Error\(\)`)
 )

@@ -14,7 +14,6 @@ import (
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/kafkatest"
 	"cdcd/internal/test/env/mysqltest"
-	"cdcd/internal/test/oracle/mutant"
 )
 
 // fault breaks one connector, whose name is also that of its database.
@@ -84,7 +83,7 @@ func TestProblems_DoNotDependOnMessages(t *testing.T) {
 	}
 	t.Run("reworded", func(t *testing.T) {
 		daemontest.SkipUnlessEverything(t)
-		got, message := observeProblems(t, daemontest.BuildMutant(t, mutant.Reworded))
+		got, message := observeProblems(t, daemontest.BuildReworded(t))
 		if strings.Contains(message, "no longer") || !strings.Contains(message, "position.purged") {
 			t.Errorf("the error is not reworded: %q", message)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"cdcd/internal/mark"
+	"cdcd/internal/problem/frozen"
 )
 
 // repairMonitor records the repairs of a run when they occur, because a fault may later remove their
@@ -53,7 +54,7 @@ func newRepairMonitor(t *trace, j *journal) *repairMonitor {
 
 // waitReasons lists a phrase of each reason for which a repair needs approval.
 func waitReasons() []string {
-	return []string{"lacks transactions that were published", "may come from another database", mark.LostNote, "the table is empty", "cdcd.repair.max.deletes", "cdcd.repair.max.writes", "may have moved"}
+	return []string{"lacks transactions that were published", "may come from another database", frozen.LostNote, "the table is empty", "cdcd.repair.max.deletes", "cdcd.repair.max.writes", "may have moved"}
 }
 
 // onLog receives the messages of a node that uses the given raft and settings.
