@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -85,14 +86,11 @@ func (r *runner) markFailure(ctx context.Context, err error) {
 
 // describeLoss returns the cause for a mark.
 func describeLoss(l problem.Loss) string {
-	switch l {
-	case problem.RolledBack:
-		return "the server rolled back a transaction whose rows were published"
-	case problem.Unlogged:
-		return "the server may have accepted writes without logging them"
-	default:
-		return detect.LostTransactions
+	causes := map[problem.Loss]string{
+		problem.RolledBack: "the server rolled back a transaction whose rows were published",
+		problem.Unlogged:   "the server may have accepted writes without logging them",
 	}
+	return cmp.Or(causes[l], detect.LostTransactions)
 }
 
 // markAll stores a mark of all outputs, even if the connector is stopping. It ignores the repetitions

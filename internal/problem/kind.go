@@ -82,17 +82,17 @@ func (c Class) IsDelivery() bool { return c == Sink || c == Takeover || c == Reg
 
 func (c Class) link() Link {
 	switch c {
-	case "", Fatal, Panic:
-		return ""
 	case Source, Login:
 		return BinlogLink
 	case Sink, Takeover:
 		return TargetLink
 	case Registry:
 		return RegistryLink
-	default:
+	case Store, Cluster, Schema, Snapshot, Signal, Rollback, Owner:
 		return NoLink
+	case Fatal, Panic:
 	}
+	return ""
 }
 
 // Link is the system that causes an error.

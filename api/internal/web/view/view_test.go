@@ -158,12 +158,12 @@ func TestProblem_NamesOneActionAndLinksToPages(t *testing.T) {
 		}
 	}
 	f(problem.New("kafka.too-large", "reworded"), "resume", `href="/ui/docs/guides/large-values.md"`)
-	f(errors.New("see docs/guides/runbook.md#start-over."), "</a>#", `href="/ui/runbook#start-over"`)
+	f(errors.New("see docs/guides/runbook.md#start-over. Then retry"), "</a>#", `href="/ui/runbook#start-over"`)
 	f(problem.Kind{Advice: problem.StartOver("")}.New("lost"), "restart", "does not retry")
 	f(problem.Kind{Procedure: true}.New("follow docs/guides/disasters.md#purged-binlog"), "restart", "does not retry")
 	f(errors.New("its binlog was reset or replaced"), "restart", "does not retry")
 	f(errors.New("an unknown error"), "resume", "Restart it")
-	f(errors.New("see docs/guides/gone.md or docs/guides/marks.md."), "/ui/docs/guides/gone", `gone.md or <a href="/ui/docs/guides/marks.md">docs/guides/marks.md</a>.`)
+	f(errors.New("see docs/guides/gone.md or docs/guides/marks.md. Then retry"), "/ui/docs/guides/gone", `gone.md or <a href="/ui/docs/guides/marks.md">docs/guides/marks.md</a>.`)
 }
 
 func TestSetup_ArchiveRange(t *testing.T) {

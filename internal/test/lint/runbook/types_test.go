@@ -54,7 +54,7 @@ type listedPackage struct {
 }
 
 var checkDaemon = sync.OnceValues(func() (all []typedSource, _ error) {
-	out, err := exec.Command("go", "list", "-deps", "-export", "-json=ImportPath,Dir,Export,GoFiles", "cdcd/cmd/cdcd").Output() //nolint:noctx // shared by several tests
+	out, err := exec.Command("go", "list", "-deps", "-export", "-json=ImportPath,Dir,Export,GoFiles", "cdcd/cmd/cdcd").Output()
 	if err != nil {
 		return nil, err
 	}
