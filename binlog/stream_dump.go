@@ -17,6 +17,7 @@ import (
 
 	"cdcd/internal/base/dial"
 	"cdcd/internal/base/mysqlpacket"
+	"cdcd/internal/problem"
 )
 
 // The read buffer starts small, because a node may have hundreds of idle dumps. It grows while
@@ -47,7 +48,7 @@ func openDump(ctx context.Context, cfg Config, plan resumePlan) (*dumpStream, er
 	}
 	s := &dumpStream{conn: conn, client: c, plan: plan}
 	if err := requestDump(ctx, c, cfg, plan); errors.Is(err, errNeedsPurged) {
-		s.err = fmt.Errorf("%w: requested %s; %s", err, plan.describeRequest(), plan.purgeAdvice()) // as from a server that rejects the dump
+		s.err = problem.Kind{Procedure: true}.Errorf("%w: requested %s; %s", err, plan.describeRequest(), plan.purgeAdvice()) // as from a server that rejects the dump
 	} else if err != nil {
 		return nil, errors.Join(classifyDumpError(err, plan), s.Close())
 	}

@@ -377,6 +377,7 @@ paths:
         it. snapshot has rows, expected, bytes, percent, rowsPerSecond, secondsLeft and ofTables.
         incrementalSnapshot has paused and tables, each with table, signal, rows, expected and waiting.
         expected is the server's estimate, which can be off by half. Counts restart with the process.
+        causes has a Cause for each entry of reasons. Its other fields are for cdcd status, and may change.
       responses: {"200": {$ref: "#/components/responses/Done"}}
 
 components:

@@ -64,7 +64,7 @@ func (v *verifier) repairTask(ctx context.Context, t task) (err error) {
 	t.result.rewritten = t.result.staysIncomparable(&before, queue.written)
 	// A key that has no refusal was skipped, as during a long transaction.
 	t.result.transient = t.result.transient || t.result.Repairable > 0 && (queue.refusal == "" || queue.transient)
-	t.result.RepairRefused = cmp.Or(queue.refusal, t.result.RepairRefused)
+	t.result.rejection, t.result.RepairRefused = queue.refusal, cmp.Or(queue.refusal, t.result.RepairRefused)
 	return nil
 }
 

@@ -109,6 +109,7 @@ type Result struct {
 	intended  bool        // the configuration may explain any difference
 	// listedRefusal is the refusal that the list of marks shows for as long as it applies, or "".
 	listedRefusal string
+	rejection     string // why the connector has rejected keys of the repair
 	flags         runFlags
 	transient     bool // a finding depends on the timing of this run
 	rewritten     bool // the repair wrote every key, and some records are still incomparable
@@ -165,7 +166,7 @@ func (r *Result) summarize(marks []mark.Mark) repair.Summary {
 		s.Verdict = repair.Repaired
 	}
 	refused := r.RepairRefused
-	if r.Decision.Action == decide.Refuse {
+	if r.Decision.Action == decide.Refuse && r.rejection == "" {
 		refused = r.advise(r.Decision.Reason, r.Decision.Remedy, r.flags.forStatus())
 	}
 	s.Reason = cmp.Or(r.Skipped, r.Uncompared, refused)

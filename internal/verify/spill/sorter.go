@@ -173,5 +173,6 @@ func (s *Sorter) openFile() (err error) {
 }
 
 func (s *Sorter) writeError(err error) error {
-	return problem.Kind{Advice: problem.Advise("free some space and run the command again, or set --work-dir")}.Errorf("cannot write to the work directory %s: %w", s.dir, err)
+	return problem.Kind{Advice: problem.Advise("Then run the command again, or set --work-dir")}.
+		Errorf("cannot write to the work directory %s: %w; free some space", s.dir, err)
 }

@@ -182,8 +182,9 @@ func (f fault) check(t *testing.T, d *daemontest.Daemon) (remedy string) {
 	out, _ := d.Command("status", f.name) // it fails with the connector
 	_, printed, _ := strings.Cut(out, "What to do: ")
 	printed, _, _ = strings.Cut(printed, "on the status page")
+	// The error for a purge links to a procedure, which replaces the printed remedy.
 	shown := pageRemedy.FindString(page)
-	if !strings.Contains(shown, "Runbook: ") || strings.Contains(shown, "has no entry") || (printed == "") != p.Run.Cause.Procedure {
+	if !strings.Contains(shown, "Runbook: ") || strings.Contains(shown, "has no entry") || (printed == "") != (f.name == "purged") {
 		t.Errorf("%s: the page shows %q, and cdcd status prints:\n%s", f.name, shown, out)
 	}
 	return shown + printed
