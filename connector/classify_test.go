@@ -66,6 +66,9 @@ func otherProtocolError(t *testing.T) error {
 	_, port, _ := net.SplitHostPort(server.Listener.Addr().String())
 	cfg := parsed(t, "database.port", port)
 	_, err := source.Dial(t.Context(), cfg.Source())
+	if !source.IsOtherProtocol(err) {
+		t.Errorf("got %v, want the error for another protocol", err)
+	}
 	return err
 }
 

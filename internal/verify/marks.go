@@ -118,7 +118,7 @@ func (v *verifier) updateMarks(ctx context.Context) {
 		remaining, err = v.listMarks(ctx)
 	}
 	if err != nil {
-		v.report.MarksError = problem.Explain(err, v.Config.Name).Error()
+		v.report.MarksError = problem.Explain(err, v.report.Connector).Error()
 	}
 	v.reportRemaining(remaining)
 }
