@@ -55,7 +55,7 @@ type ResetPlan struct {
 	// Archived is set by [Offsets.Move] if only the binlog archive has the position.
 	Archived bool
 
-	loss           problem.Loss // of the replaced position
+	loss           problem.Loss // the loss at the position that the reset replaces
 	omitsBranches  bool         // see [rewind.Result.OmitsBranches]; Summary reports it too
 	fingerprintErr error        // a [binlog.ErrIncompleteFingerprint], which Summary reports too
 }

@@ -5,9 +5,10 @@ import (
 	"iter"
 )
 
-// Of returns the kind of err. Each field comes from the outermost error that declares it, with these
+// Of returns the kind of err. For each field, it uses the outermost error that declares it, with these
 // exceptions:
 //
+//   - A cause's code replaces a generic one.
 //   - Retry and Class come from the same error.
 //   - A cause in the cluster determines the class of a retried error, because the other systems then
 //     merely cannot act for this node.

@@ -40,7 +40,8 @@ func (e *ResolveError) Error() string {
 
 // Problem implements [problem.Typed].
 func (e *ResolveError) Problem() problem.Kind {
-	k := problem.Kind{Code: "kafka.unknown-outcome", Retry: problem.Always, Class: problem.Takeover}
+	k := problem.OfSink(e.Retry())
+	k.Code = "kafka.unknown-outcome"
 	if cause := problem.Of(e.Err); cause.Code != "" && !cause.Generic {
 		k.Code = cause.Code
 	}
@@ -66,11 +67,9 @@ func (e *ProduceError) Error() string {
 
 // Problem implements [problem.Typed].
 func (e *ProduceError) Problem() problem.Kind {
-	k := failure()
-	k.Retry, k.Class = problem.Never, problem.Sink
-	if _, ok := e.Retry(); ok {
-		k.Retry = problem.Always
-	} else if problem.OfLibrary(e.Err).Retry == problem.AfterFirstStart { // a broker's certificate is being replaced
+	k, declared := failure(), problem.OfSink(e.Retry())
+	k.Retry, k.Class = declared.Retry, declared.Class
+	if k.Retry == problem.Never && problem.OfLibrary(e.Err).Retry == problem.AfterFirstStart { // a broker's certificate is being replaced
 		k.Retry = problem.AfterFirstStart
 	}
 	return k

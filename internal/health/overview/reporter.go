@@ -104,7 +104,8 @@ func (m *meter) report() *status.RunReport {
 	if m.run.Unlogged != nil {
 		r.Unlogged, r.UnloggedCode = clip(m.run.Unlogged.Error()), problem.Of(m.run.Unlogged).Code
 	}
-	r.Cause, r.Violations = problem.ReportOf(m.run.Reason()), listViolations(m.run.Reason())
+	reason := m.run.Reason()
+	r.Cause, r.Violations = problem.ReportOf(reason), listViolations(reason)
 	r.Cause.Subject = "" // it has no limit, and Violations replaces it
 	if s := m.run.Copy; s != nil && countState(s.Count) == stateRunning {
 		r.Snapshot, r.Blocking = new(countProgress(s.Count)), true
