@@ -83,6 +83,17 @@ func startArchivingNode(t *testing.T, data string) (*Daemon, property.Map) {
 	return d, props
 }
 
+// stopShop stops the connector, and returns when its assignment no longer changes. It first waits
+// for the initial assignment, which the leader may otherwise commit after the stop.
+func (d *Daemon) stopShop(t *testing.T) {
+	t.Helper()
+	ctx := t.Context()
+	wait.Until(t, "the connector is assigned", func() bool { return d.node.View(ctx).Connectors["shop"].Node != "" })
+	if err := errors.Join(d.node.Apply(ctx, offsets.SetTarget{Connector: "shop", Target: offsets.Stopped}), Admin{d.node}.awaitUnplaced(ctx, "shop")); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func (d *Daemon) awaitArchiver(t *testing.T, state, message string) {
 	t.Helper()
 	wait.Until(t, "the archiver is "+state, func() bool {
@@ -143,8 +154,7 @@ func TestArchivers_FrontierOfStoppedConnector(t *testing.T) {
 	w := a.NewWriter(t.Context(), archive.WriterConfig{Number: 1, Start: at(100)})
 	w.Mark(new(at(900)), 1)
 	check(errors.Join(w.Flush(), w.Close(), a.Close()))
-	check(d.node.Apply(t.Context(), offsets.SetTarget{Connector: "shop", Target: offsets.Stopped}))
-	check(Admin{d.node}.awaitUnplaced(t.Context(), "shop"))
+	d.stopShop(t)
 	for _, step := range [][2]uint64{{200, 900}, {50, 50}} {
 		sc := StoredConnector{store: connectWorker{node: d.node}.offsetStore("shop"), level: offsets.Newest}
 		check(sc.Reset(t.Context(), event.State{N: 1, Position: at(step[0])}))
@@ -162,10 +172,8 @@ func TestArchivers_FrontierOfStoppedConnector(t *testing.T) {
 func TestArchivers_TablesFollowHistory(t *testing.T) {
 	t.Parallel()
 	d, _ := startArchivingNode(t, t.TempDir())
+	d.stopShop(t)
 	ctx := t.Context()
-	if err := errors.Join(d.node.Apply(ctx, offsets.SetTarget{Connector: "shop", Target: offsets.Stopped}), Admin{d.node}.awaitUnplaced(ctx, "shop")); err != nil {
-		t.Fatal(err)
-	}
 	c := archivedConnector{storedConnector: storedConnector{node: d.node, name: "shop"}}
 	tables := c.watchTables(configtest.Parsed(t, "table.exclude.list", "d.b").Filter)
 	for i, want := range []string{"[d.a]", "[d.a]", "[d.a d.c]"} {
