@@ -143,6 +143,7 @@ lint-go:
 	$(TOOL) golangci-lint run $(or $(AFFECTED),./...)
 	linter=$$($(TOOL) -n golangci-lint); for module in internal/unlinked/* examples/shop; do (cd $$module && "$$linter" run) || exit 1; done
 	@! git grep -nE '^\s*<-time\.After\(|time\.Now\(\)\.Sub\(' -- '*_test.go' internal/test/env || { echo 'use package wait or virtual'; exit 1; }
+	$(GO) test ./internal/test/lint/conditions
 	$(GO) run ./internal/tools/api
 	@dead=$$($(TOOL) deadcode -test ./...) && test -z "$$dead" || { echo "dead code:"; echo "$$dead"; exit 1; }
 

@@ -132,7 +132,7 @@ func TestManual_EveryLinkWorksWithoutLogin(t *testing.T) {
 	links := regexp.MustCompile(`<(?:a href|img src)="([^"#]*)#?([^"]*)"`)
 	for path, body := range pages {
 		for _, m := range links.FindAllStringSubmatch(body, -1) {
-			if pages[m[1]] == "" || m[2] != "" && !strings.Contains(pages[m[1]], ` id="`+m[2]+`"`) {
+			if pages[m[1]] == "" || (m[2] != "" && !strings.Contains(pages[m[1]], ` id="`+m[2]+`"`)) {
 				t.Errorf("%s has the broken link %s", path, m[0])
 			}
 		}

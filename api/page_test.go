@@ -111,7 +111,8 @@ func (b *browser) send(method, path, form string, want int) *httptest.ResponseRe
 		if err != nil || len(line) > 4096 {
 			b.Fatalf("invalid cookie of %d bytes: %v", len(line), err)
 		}
-		if b.cookies[c.Name] = c; c.MaxAge < 0 {
+		b.cookies[c.Name] = c
+		if c.MaxAge < 0 {
 			delete(b.cookies, c.Name)
 		}
 	}

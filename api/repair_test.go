@@ -10,7 +10,7 @@ import (
 
 // Barrier also sets Reached for a result that can lift guards.
 func (*connectors) Barrier(_ context.Context, _ string, r repair.BarrierRequest) (repair.BarrierResponse, error) {
-	return repair.BarrierResponse{Reached: r.Wait || len(r.Verified) > 0 && !r.Verified[0].StatusOnly}, nil
+	return repair.BarrierResponse{Reached: r.Wait || (len(r.Verified) > 0 && !r.Verified[0].StatusOnly)}, nil
 }
 
 func (*connectors) Repair(_ context.Context, _ string, r repair.Request) (repair.Response, error) {

@@ -117,7 +117,8 @@ func Open(ctx context.Context, cfg Config) (*Server, error) {
 	local := l.Addr().(*net.TCPAddr).IP.IsLoopback()
 	s := &Server{addr: l.Addr(), done: make(chan struct{}), http: newHTTP(Handler(cfg, local), log)}
 	serve := s.http.Serve
-	if s.http.TLSConfig = keys; keys != nil {
+	s.http.TLSConfig = keys
+	if keys != nil {
 		serve = func(l net.Listener) error { return s.http.ServeTLS(l, "", "") }
 	}
 	l = limitListener(l, maxConnections)

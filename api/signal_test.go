@@ -54,7 +54,7 @@ func TestSignal_Refused(t *testing.T) {
 	f := func(body, want string) {
 		t.Helper()
 		code, text := signalled(t, connecting(c), "shop", body)
-		if tooLarge := len(body) > maxSignal; (code == 413) != tooLarge || code != 400 && !tooLarge || !strings.Contains(text, want) || strings.Contains(text, "s3cret") || len(c.sent) > 0 {
+		if tooLarge := len(body) > maxSignal; (code == 413) != tooLarge || (code != 400 && !tooLarge) || !strings.Contains(text, want) || strings.Contains(text, "s3cret") || len(c.sent) > 0 {
 			t.Errorf("%.60s: %d %s", body, code, text)
 		}
 	}

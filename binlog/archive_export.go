@@ -43,7 +43,7 @@ func ExportArchive(ctx context.Context, a *archive.Archive, w io.Writer, from, t
 	}
 	head, _ := c.Head()
 	atHead, _ := position.Covers(x.at, head.End) // Read has parsed both
-	if errors.Is(err, errExportDone) || errors.Is(err, archive.ErrNotArchived) && atHead && x.chains > 0 && to.Position.IsZero() {
+	if errors.Is(err, errExportDone) || (errors.Is(err, archive.ErrNotArchived) && atHead && x.chains > 0 && to.Position.IsZero()) {
 		switch {
 		case !x.started && from.Time.IsZero():
 			err = fmt.Errorf("the exported range does not contain %s; use a time or a GTID set", from.Position)
@@ -86,7 +86,7 @@ func (x *exporter) isReversed() bool {
 	from, to := x.from.Position, x.to.Position
 	after, _ := position.Covers(from, to) // Read reports a malformed set
 	before, _ := position.Covers(to, from)
-	return after && !before && x.from.timeline == x.to.timeline || !x.to.Time.IsZero() && x.to.Time.Before(x.from.Time)
+	return (after && !before && x.from.timeline == x.to.timeline) || (!x.to.Time.IsZero() && x.to.Time.Before(x.from.Time))
 }
 
 // reached reports whether l is at or before x.at. micros is the next group's commit time, or 0.
@@ -126,7 +126,8 @@ func (x *exporter) copyChain(ctx context.Context, a *archive.Archive) error {
 		}
 	}
 	x.at = cursor.End()
-	if x.started = x.started || x.reached(x.from, 0); x.reached(x.to, 0) {
+	x.started = x.started || x.reached(x.from, 0)
+	if x.reached(x.to, 0) {
 		return errExportDone
 	}
 	return nil
@@ -175,7 +176,7 @@ func (x *exporter) copyEvent(raw []byte, offset uint64) (err error) {
 		x.group = gtidEvent{}
 		err = x.beginGroup(&h, offset)
 	}
-	if x.inTxn = x.inTxn || role == roleBegin; role == roleEnd || role == roleStatement && !x.inTxn {
+	if x.inTxn = x.inTxn || role == roleBegin; role == roleEnd || (role == roleStatement && !x.inTxn) {
 		x.endGroup()
 	}
 	if err != nil || !x.selected {
@@ -281,7 +282,8 @@ func (b *binlogWriter) addEvent(raw []byte) error {
 
 func (b *binlogWriter) writeRows() error {
 	rows := b.rows
-	if b.rows = rows[:0]; len(rows) == 0 {
+	b.rows = rows[:0]
+	if len(rows) == 0 {
 		return nil
 	}
 	return b.writeEvent(rows)

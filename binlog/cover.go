@@ -85,7 +85,7 @@ func (c ExecutedSet) hasFileOffset(id string) (bool, error) {
 
 // PassedBy reports whether position p lies after every transaction in c.
 func (c ExecutedSet) PassedBy(p event.Position) (bool, error) {
-	if p.GTIDs == nil || c.mysql == nil && c.maria == nil {
+	if p.GTIDs == nil || (c.mysql == nil && c.maria == nil) {
 		return ComparePlaces(p.File, p.Offset, c.file, c.offset) >= 0, nil
 	}
 	o, err := NewCover(p)

@@ -52,7 +52,8 @@ func (c *dumpConn) Read(b []byte) (int, error) {
 			c.buf = make([]byte, min(max(2*size, minReadBuffer), c.readAhead))
 		}
 		n, err := c.readSocket(c.buf)
-		if c.unread = c.buf[:n]; n == 0 {
+		c.unread = c.buf[:n]
+		if n == 0 {
 			return 0, err
 		}
 	}

@@ -55,7 +55,8 @@ func (e *gtidEvent) parseMySQL(body []byte, anonymous bool) error {
 		return nil
 	}
 	e.mysql.SID.UUID, e.mysql.GNO = [16]byte(body[uuid:]), binary.LittleEndian.Uint64(body[number:])
-	if e.gtid = &e.mysql; len(body) < times+7 {
+	e.gtid = &e.mysql
+	if len(body) < times+7 {
 		return nil
 	}
 	f := fields.Reader{Data: body[times:]}

@@ -307,7 +307,7 @@ func (h *history) rows(t eventType, number uint64, images ...testRow) *history {
 
 func rowsBody(t eventType, number uint64, images ...testRow) []byte {
 	b := join(le(6, number), le(2, 1))
-	if t >= typeWriteRows && t < typeMariaAnnotateRows || t >= typeMariaWriteRowsZ2 {
+	if (t >= typeWriteRows && t < typeMariaAnnotateRows) || t >= typeMariaWriteRowsZ2 {
 		b = append(b, 2, 0)
 	}
 	b = append(b, 2, 3)

@@ -159,7 +159,7 @@ type listedFile struct {
 // encrypted file includes an encryption header, which event offsets do not count.
 func (f listedFile) endsAt(offset uint64) bool {
 	const encryptionHeader = 512
-	return offset == f.size || f.encrypted && offset+encryptionHeader == f.size
+	return offset == f.size || (f.encrypted && offset+encryptionHeader == f.size)
 }
 
 func listBinlogFiles(ctx context.Context, query queryFunc) ([]listedFile, error) {

@@ -232,7 +232,7 @@ func (s *tail) read(t testing.TB, end event.Position) ([]string, error) {
 		default:
 			group = append(group, s.line(t, item))
 		}
-		if s.last.File == end.File && s.last.Offset >= end.Offset || s.last.File > end.File {
+		if (s.last.File == end.File && s.last.Offset >= end.Offset) || s.last.File > end.File {
 			return lines, nil
 		}
 	}

@@ -144,5 +144,5 @@ func (g *cleartextGuard) Write(b []byte) (int, error) {
 // isLocal reports whether address is a loopback address or a Unix socket.
 func isLocal(address net.Addr) bool {
 	tcp, ok := address.(*net.TCPAddr)
-	return ok && tcp.IP.IsLoopback() || address.Network() == "unix"
+	return (ok && tcp.IP.IsLoopback()) || address.Network() == "unix"
 }

@@ -95,7 +95,8 @@ func TestReader_MariaDBEncryptedResume(t *testing.T) {
 		t.Errorf("got %+v and %v, want a heartbeat at %d", item, err, offset)
 	}
 	c := newRecorder(tailerOn(t, cfg, dumpedEvents(cfg.Start, h.raws)), &memoryChain{}, nil)
-	if err := c.run(t.Context()); c.tailer.last.Offset != offset {
+	err = c.run(t.Context())
+	if c.tailer.last.Offset != offset {
 		t.Errorf("the recording ends at %d with %v, want %d", c.tailer.last.Offset, err, offset)
 	}
 }

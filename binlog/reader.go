@@ -417,7 +417,8 @@ func (r *reader) onFormat(body []byte) error {
 	if err := r.checkFileIdentity(); err != nil {
 		return err
 	}
-	if r.identity = (fileIdentity{r.file, r.header.Timestamp}); r.cfg.lastFile != nil && r.cfg.server != "" {
+	r.identity = (fileIdentity{r.file, r.header.Timestamp})
+	if r.cfg.lastFile != nil && r.cfg.server != "" {
 		r.witness.SetFile(fingerprint{fileIdentity: r.identity, server: r.cfg.server, instance: r.cfg.instance}.String())
 	}
 	if f.created != 0 {
@@ -452,7 +453,8 @@ func (r *reader) onRotate(body []byte) error {
 	if r.catchUp != nil && file != r.file {
 		r.catchUp.finishFile(r.file)
 	}
-	if r.file, r.pos = file, pos; !r.header.isArtificial() {
+	r.file, r.pos = file, pos
+	if !r.header.isArtificial() {
 		r.rotatedAt = r.header.Timestamp
 	}
 	return nil

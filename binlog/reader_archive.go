@@ -52,7 +52,8 @@ func newArchiveReader(cfg readerConfig, cursor *archive.Cursor, start event.Posi
 	}
 	missing := r.xa.missingBranches(start.Prepared)
 	if from.GTIDs == nil {
-		if p.skipTo, p.byOffset = from, true; len(missing) > 0 {
+		p.skipTo, p.byOffset = from, true
+		if len(missing) > 0 {
 			r.catchUp = newCatchUp(start, missing)
 		}
 		return r, nil
@@ -91,7 +92,8 @@ func (r *reader) stepArchived(ctx context.Context, body []byte) error {
 		r.noteSkipped()
 		return nil
 	case r.txn == nil:
-		if p.skipTo.File = ""; r.finishedChain(e.Start) {
+		p.skipTo.File = ""
+		if r.finishedChain(e.Start) {
 			return errLeaveChain
 		}
 		if h.Type == typeIncident && r.cfg.flavor == event.MariaDB {

@@ -66,14 +66,14 @@ func (r *reader) markCascade(c *Cascade) {
 // checkCascades marks the outputs to which a rows event may have cascaded.
 func (r *reader) checkCascades(e *rawRows, flags uint16) {
 	op := rowsEvents[e.header.Type].op
-	if op == event.Create || r.undone || r.txn == nil || flags&noForeignKeyChecks != 0 || flags&loggedCascades != 0 && r.cfg.flavor == event.MySQL {
+	if op == event.Create || r.undone || r.txn == nil || flags&noForeignKeyChecks != 0 || (flags&loggedCascades != 0 && r.cfg.flavor == event.MySQL) {
 		return
 	}
 	switch p := r.cfg.cascades.Parent(e.binding.id, r.txn); {
 	case p == nil:
 	case op == event.Delete:
 		r.markDelete(p)
-	case p.Observe != nil && p.Table == nil || len(p.Observed) > 0 || slices.ContainsFunc(p.Updates, func(c Cascade) bool { return c.Columns != nil }):
+	case (p.Observe != nil && p.Table == nil) || len(p.Observed) > 0 || slices.ContainsFunc(p.Updates, func(c Cascade) bool { return c.Columns != nil }):
 		r.markUpdate(p, r.bindUpdates(e.binding, p).compare(e))
 	case len(p.Updates) > 0:
 		r.markUpdate(p, nil)
@@ -81,7 +81,8 @@ func (r *reader) checkCascades(e *rawRows, flags uint16) {
 }
 
 func (r *reader) markDelete(p *Parent) {
-	if r.markCascade(&p.Delete); p.Observe != nil {
+	r.markCascade(&p.Delete)
+	if p.Observe != nil {
 		p.Observe(true, nil)
 	}
 }
@@ -146,7 +147,8 @@ func compileWireRows(m *schema.TableMap) *rowsPlan {
 		if err != nil {
 			return nil
 		}
-		if p.columns = append(p.columns, c); w.Type == schema.WireJSON {
+		p.columns = append(p.columns, c)
+		if w.Type == schema.WireJSON {
 			p.json = append(p.json, i)
 		}
 	}

@@ -60,7 +60,8 @@ func TestCascades_StatementFormat(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r.checkStatementCascades(dbSession{}, schema.DDL{Statement: statement}, []schema.ID{{Name: "p"}}); got != want {
+		r.checkStatementCascades(dbSession{}, schema.DDL{Statement: statement}, []schema.ID{{Name: "p"}})
+		if got != want {
 			t.Errorf("%s: got %q, want %q", statement, got, want)
 		}
 	}

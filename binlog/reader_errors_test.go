@@ -17,7 +17,7 @@ import (
 func stops(t testing.TB, what string, h *history, want error, texts ...string) {
 	t.Helper()
 	_, err := of(h).run(t)
-	if err == nil || want != nil && !errors.Is(err, want) {
+	if err == nil || (want != nil && !errors.Is(err, want)) {
 		t.Errorf("%s: %v, want %v", what, err, want)
 		return
 	}

@@ -41,7 +41,8 @@ func (r *reader) onFragment(start uint64, body []byte) error {
 		return errFragments
 	}
 	p.raw = append(p.raw, part...)
-	if p.read = number; number < count {
+	p.read = number
+	if number < count {
 		return nil
 	}
 	r.fragments = nil

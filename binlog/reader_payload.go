@@ -164,7 +164,8 @@ func readSized(in io.Reader, head []byte, size int) ([]byte, error) {
 	got := copy(raw, head)
 	for {
 		n, err := io.ReadFull(in, raw[got:])
-		if got += n; err != nil {
+		got += n
+		if err != nil {
 			return nil, fmt.Errorf("event of %d bytes is truncated at byte %d: %w", size, got, err)
 		}
 		if got == size {

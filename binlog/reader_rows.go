@@ -165,7 +165,8 @@ func (r *reader) onRows(h *header, start uint64, body []byte) error {
 	} else {
 		r.witness.AddEvent(witness.Uncaptured, h.Timestamp, body)
 	}
-	if held.binding = b; r.cfg.cascades != nil {
+	held.binding = b
+	if r.cfg.cascades != nil {
 		r.checkCascades(&held, flags)
 	}
 	switch {
@@ -248,7 +249,8 @@ func (r *reader) onExcludedTableMap(body []byte) {
 	}
 	postHeader := r.format.postHeaderLen(typeTableMap)
 	number, id, err := tableMapID(body, postHeader)
-	if delete(r.watched, number); err != nil || !r.cfg.capture(id) {
+	delete(r.watched, number)
+	if err != nil || !r.cfg.capture(id) {
 		return
 	}
 	t := r.cfg.tables.Table(id)

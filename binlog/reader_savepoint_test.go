@@ -62,7 +62,7 @@ func TestMarks(t *testing.T) {
 	var m savepointList
 	f := func(name string, want int64) {
 		t.Helper()
-		if at, err := m.rollbackTo(name); want < 0 && !errors.Is(err, ErrSavepoint) || want >= 0 && (err != nil || at != want) {
+		if at, err := m.rollbackTo(name); (want < 0 && !errors.Is(err, ErrSavepoint)) || (want >= 0 && (err != nil || at != want)) {
 			t.Errorf("back(%q) = %d, %v, want %d", name, at, err, want)
 		}
 	}

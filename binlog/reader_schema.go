@@ -68,7 +68,7 @@ func (r *reader) beforeTransaction() event.Position {
 // a NOT NULL column, becomes a [SchemaError]: DDL that is not in the binlog has made the
 // definition outdated. Any other error is reported as [event.ErrDamaged].
 func (r *rowsReader) classifyError(err error) error {
-	if r.txn == nil || !errors.Is(err, column.ErrMember) && !errors.Is(err, errNull) {
+	if r.txn == nil || (!errors.Is(err, column.ErrMember) && !errors.Is(err, errNull)) {
 		return fmt.Errorf("%w: %w", event.ErrDamaged, err)
 	}
 	e := r.plan.mismatch

@@ -66,7 +66,7 @@ func (r *reader) onDMLOrDDL(h *header, start uint64, q queryEvent) error {
 	}
 	onBaseTable := q.vars.atomic && !e.Truncates && e.Like == (schema.ID{})
 	opensNoTable := len(e.Tables) == 0 && e.Like == (schema.ID{}) // such as DROP TABLE, which always has the flag
-	explained := onBaseTable || opensNoTable || e.ThreadSpecific || e.Fills && r.inTxn
+	explained := onBaseTable || opensNoTable || e.ThreadSpecific || (e.Fills && r.inTxn)
 	d.MayUseTemporary = s.threadSpecific && !onBaseTable && !opensNoTable && !e.Fills && !r.tempTables.complete
 	s.threadSpecific = r.tempTables.isFlagUnexplained(s, e, explained) && !onBaseTable
 	d.RowsLeftOut = e.Fills && (r.excludedSource || !r.cfg.capture(e.Tables[0]))
@@ -108,7 +108,8 @@ func (r *reader) noteIsolated(d schema.DDL, changes []schema.Change) {
 		clear(r.isolated)
 	}
 	for _, c := range changes {
-		switch delete(r.isolated, c.Previous); {
+		delete(r.isolated, c.Previous)
+		switch {
 		case c.Kind == schema.Created && c.Table.Engine != "MRG_MyISAM" && !schema.MayBeSkipped(d, r.cfg.flavor.Dialect()):
 			r.isolated[c.ID] = true
 		case c.Kind != schema.Altered && c.Kind != schema.Truncated:
@@ -150,7 +151,7 @@ func (r *reader) normalizeNames(e *schema.Effects) {
 // checkStatementDML returns an error if statement-format DML may have changed a captured table.
 func (r *reader) checkStatementDML(s dbSession, q queryEvent, e schema.Effects) error {
 	c, hasCatalog := r.cfg.tables.(catalog)
-	if r.excludedSource || hasCatalog && !r.changesCaptured(c, q.vars.databases) {
+	if r.excludedSource || (hasCatalog && !r.changesCaptured(c, q.vars.databases)) {
 		return nil
 	}
 	if e.Rows {

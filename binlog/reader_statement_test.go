@@ -41,7 +41,7 @@ func TestReader_StatementDML(t *testing.T) {
 		p := of(mysqlHistory().gtid(1).begin().query(statement, vars...).xid())
 		p.named = says
 		got, err := p.run(t)
-		if !errors.Is(err, want) || want == nil && err != nil {
+		if !errors.Is(err, want) || (want == nil && err != nil) {
 			t.Errorf("%q: %v, want %v", statement, err, want)
 		}
 		discreet(t, statement, err)
@@ -103,7 +103,7 @@ func TestReader_StatementNames(t *testing.T) {
 		p.tables = testTables(t)
 		apply(t, p.tables, "CREATE TABLE "+table+" (id INT)")
 		got, err := p.run(t)
-		if want == "" && !errors.Is(err, ErrStatementDML) || want != "" && (err != nil || got[0] != want) {
+		if (want == "" && !errors.Is(err, ErrStatementDML)) || (want != "" && (err != nil || got[0] != want)) {
 			t.Errorf("%s: %q, %v", table, got, err)
 		}
 	}

@@ -51,7 +51,8 @@ func (r *reader) onGTID(h *header, start uint64, body []byte) error {
 	if g.gtid != nil {
 		r.txn.GTID = r.allocator.gtids.Text(g.gtid)
 	}
-	if r.witness.Discard(); r.action == actionYield && !r.excludedSource {
+	r.witness.Discard()
+	if r.action == actionYield && !r.excludedSource {
 		r.witness.Begin(r.txn.GTID, cmp.Or(g.commitMicros, g.anonymousMicros), start)
 		r.witness.Errant.Begin(g.gtid, r.txn.GTID, cmp.Or(g.commitMicros, r.micros))
 	}
@@ -251,7 +252,8 @@ func (r *reader) onQuery(h *header, start uint64, body []byte) error {
 		return r.onXA(start, q, rest)
 	default:
 		r.witness.AddEvent(witness.Uncaptured, h.Timestamp, nil)
-		if r.classifyStatement(q); r.witness.Errant.IsRepeated() {
+		r.classifyStatement(q)
+		if r.witness.Errant.IsRepeated() {
 			return r.endStatement() // its schema change record is already published
 		}
 		return r.onDMLOrDDL(h, start, q)

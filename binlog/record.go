@@ -136,7 +136,7 @@ func (c *recorder) nextEvents(ctx context.Context) ([][]byte, error) {
 }
 
 func (c *recorder) reportProgress(now time.Time) {
-	if c.progress == nil || c.committed == 0 && !c.idle || now.Sub(c.reportedAt) < progressInterval {
+	if c.progress == nil || (c.committed == 0 && !c.idle) || now.Sub(c.reportedAt) < progressInterval {
 		return
 	}
 	var committed time.Time
@@ -330,7 +330,7 @@ func (c *recorder) onHeartbeat(ctx context.Context) error {
 	if err := t.checkIdleDump(ctx, beat); err != nil {
 		return err
 	}
-	c.idle = beat.Offset == r.pos || beat.File == c.lastBeat.File && beat.Offset == c.lastBeat.Offset
+	c.idle = beat.Offset == r.pos || (beat.File == c.lastBeat.File && beat.Offset == c.lastBeat.Offset)
 	c.lastBeat.File, c.lastBeat.Offset = beat.File, beat.Offset
 	switch {
 	case r.minPosition != nil && c.probeOffset(ctx, beat):
@@ -385,7 +385,7 @@ func (c *recorder) resetGroup() {
 // It ignores an unchanged offset, so that a dump that fails at once stores no segment.
 func (c *recorder) markOffset() error {
 	r, last := c.reader, &c.tailer.last
-	if r.minPosition != nil || r.file == last.File && r.pos <= last.Offset {
+	if r.minPosition != nil || (r.file == last.File && r.pos <= last.Offset) {
 		return nil
 	}
 	return c.mark(r.pos, 0)
@@ -419,7 +419,7 @@ func (r groupRole) resolvesXA(inTxn bool) bool { return r == roleEnd && !inTxn }
 
 // beginsTxn reports whether the GTID event, which has type t, also acts as BEGIN or XA START.
 func (e *gtidEvent) beginsTxn(t eventType) bool {
-	return e.preparesXA || t == typeMariaGTID && !e.standalone && !e.resolvesXA && !e.noOpAlter
+	return e.preparesXA || (t == typeMariaGTID && !e.standalone && !e.resolvesXA && !e.noOpAlter)
 }
 
 // eventRole classifies an event that follows a group's GTID event.

@@ -180,7 +180,8 @@ func (p *payloadReader) open(body []byte) error {
 	default:
 		err = p.decoder.Reset(&p.data)
 	}
-	if p.in = p.decoder; err != nil {
+	p.in = p.decoder
+	if err != nil {
 		return errDamagedPayload
 	}
 	return nil

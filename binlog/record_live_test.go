@@ -99,7 +99,8 @@ func TestRecord_Live(t *testing.T) {
 				l.session(t, "FLUSH BINARY LOGS")
 				r.awaitEnd(t, l)
 				l.killDumps(t)
-				if <-r.done; !Retryable(r.err) {
+				<-r.done
+				if !Retryable(r.err) {
 					t.Errorf("got %v, want a lost connection", r.err)
 				}
 			})
@@ -114,7 +115,8 @@ func TestRecord_Live(t *testing.T) {
 			t.Run("transactions were purged", func(t *testing.T) {
 				l.purge(t, l.position(t).File)
 				r := startLiveRecording(t, stale)
-				if <-r.done; !errors.Is(r.err, ErrPurged) || r.end.Load() != nil {
+				<-r.done
+				if !errors.Is(r.err, ErrPurged) || r.end.Load() != nil {
 					t.Errorf("got %v and end %v, want ErrPurged and no segment", r.err, r.end.Load())
 				}
 			})
@@ -134,7 +136,8 @@ func TestRecord_ResetDuringIdleDump(t *testing.T) {
 	r := startLiveRecording(t, cfg)
 	r.awaitEnd(t, l.live)
 	l.reload(t, primaryUUID+":1-3")
-	if <-r.done; !errors.Is(r.err, ErrMoved) {
+	<-r.done
+	if !errors.Is(r.err, ErrMoved) {
 		t.Errorf("got %v, want ErrMoved", r.err)
 	}
 }

@@ -86,12 +86,14 @@ func TestRecord_RoundTripFixtures(t *testing.T) {
 		cfg := newHistory(file.events[0].flavor).recordConfig()
 		var raws [][]byte
 		for _, e := range file.events {
-			if raws = append(raws, e.raw); e.header.Type == typeAnonymousGTID {
+			raws = append(raws, e.raw)
+			if e.header.Type == typeAnonymousGTID {
 				cfg.Start.GTIDs = nil
 			}
 		}
 		for i, filter := range filters {
-			if cfg.Capture = filter; i == n%3 || os.Getenv("CDCD_TEST_ALL") != "" {
+			cfg.Capture = filter
+			if i == n%3 || os.Getenv("CDCD_TEST_ALL") != "" {
 				expectRoundTrip(t, fmt.Sprint(file.name, ", filter ", i), cfg, raws, 512<<i)
 			}
 		}

@@ -210,7 +210,7 @@ func (c *catchUp) wasRead(g gtid.MariaDB) (bool, error) {
 // advanceTo marks the resume position (c.until) as reached if the given binlog file and offset
 // are at or past it.
 func (c *catchUp) advanceTo(file string, pos uint64) {
-	c.reached = c.reached || file == c.until.File && pos >= c.until.Offset
+	c.reached = c.reached || (file == c.until.File && pos >= c.until.Offset)
 }
 
 // finishFile handles the end of a binlog file. If the resume position (c.until) is in that

@@ -25,7 +25,7 @@ func TestTailer_DeletesWhatWasRead(t *testing.T) {
 			l.killDumps(t)
 			l.purge(t, end.File)
 			l.session(t, "INSERT INTO t VALUES (2)")
-			if got, err := s.read(t, l.position(t)); err != nil && !errors.Is(err, ErrMoved) || err == nil && len(got) != 2 {
+			if got, err := s.read(t, l.position(t)); (err != nil && !errors.Is(err, ErrMoved)) || (err == nil && len(got) != 2) {
 				t.Errorf("while it runs: %q, %v", got, err)
 			}
 			s = l.tail(t, func(c *Config) { c.Start = stored })
@@ -89,7 +89,7 @@ func TestReader_Repeated(t *testing.T) {
 		t.Helper()
 		p := of(h).from(event.Position{Flavor: event.MariaDB, GTIDs: event.GTIDText(read)})
 		got, err := p.run(t)
-		if errors.Is(err, ErrRepeated) != repeated || !repeated && err != nil || repeated && len(got) > 0 {
+		if errors.Is(err, ErrRepeated) != repeated || (!repeated && err != nil) || (repeated && len(got) > 0) {
 			t.Errorf("%s: %q, %v", what, got, err)
 		}
 	}

@@ -195,9 +195,9 @@ func (f fingerprint) verifyContent(ctx context.Context, cfg Config, p event.Posi
 	default:
 		found := witnessSearch{want: w.Txns[len(w.Txns)-1], tolerance: witness.Exact}
 		switch err := found.compareAt(ctx, cfg, f.name, w.Offset); {
-		case err != nil || found.offset != 0 && !found.differs:
+		case err != nil || (found.offset != 0 && !found.differs):
 			return p.Fingerprint, err
-		case p.GTIDs == nil || found.differs && f.instance == cfg.Instance:
+		case p.GTIDs == nil || (found.differs && f.instance == cfg.Instance):
 			return "", binlogResetError(p)
 		}
 	}

@@ -114,7 +114,7 @@ func (t *Tailer) checkIdleDump(ctx context.Context, beat event.Heartbeat) error 
 	}
 	dump, ok := t.reader.stream.(*dumpStream)
 	old := ok && isMySQL56(dump.client)
-	if mayBeRecreated := strings.HasSuffix(beat.File, ".000001") || old && strings.HasSuffix(beat.File, ".000002"); !mayBeRecreated {
+	if mayBeRecreated := strings.HasSuffix(beat.File, ".000001") || (old && strings.HasSuffix(beat.File, ".000002")); !mayBeRecreated {
 		return nil
 	}
 	t.checkedAt = time.Now()

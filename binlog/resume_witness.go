@@ -124,7 +124,8 @@ func (s *txnScanner) scanGroupEvent(h *header, body []byte) error {
 		s.txn.SetEvent(witness.Empty, h.Timestamp, nil)
 		s.ended = true
 	case role == roleEnd:
-		if s.ended = true; h.Type == typeXID && s.txn.Micros != 0 { // the archive may have dropped its rows
+		s.ended = true
+		if h.Type == typeXID && s.txn.Micros != 0 { // the archive may have dropped its rows
 			s.txn.Kind = max(s.txn.Kind, witness.Uncaptured)
 		}
 	default:
@@ -271,7 +272,8 @@ func (h *serverHistory) compare(ctx context.Context, txns ...witness.Txn) (_ []w
 	byFile := map[listedFile]map[string]*witnessSearch{}
 	for i, want := range txns {
 		w := &all[i]
-		if w.want, w.tolerance = want, h.tolerance; !h.cfg.isCompared(&want) {
+		w.want, w.tolerance = want, h.tolerance
+		if !h.cfg.isCompared(&want) {
 			continue
 		}
 		if w.file, err = h.findFile(ctx, want.GTID); err != nil {
@@ -348,7 +350,8 @@ func searchWitnesses(ctx context.Context, cfg Config, p event.Position) (string,
 		case found.differs:
 			return "", reusedGTIDError(want, p)
 		case (file != "" || h.deleted != "") && found.offset == 0: // a lagging server may log it later, or the file may return
-			if f.Verified = false; file != "" {
+			f.Verified = false
+			if file != "" {
 				err = errWitnessPending
 			}
 		case file == h.End.File && i == len(f.Txns)-1 && (found.logged.IsComparable() || !want.IsComparable()):
@@ -401,7 +404,8 @@ func readLastWitnesses(ctx context.Context, cfg Config, end event.Position) (f w
 			continue
 		}
 		found, err := readWitnesses(ctx, cfg, end.GTIDs, byFile[file], file)
-		if f.Txns = append(found.Txns, f.Txns...); file.name == end.File {
+		f.Txns = append(found.Txns, f.Txns...)
+		if file.name == end.File {
 			f.Offset = found.Offset
 		}
 		if err != nil && !errors.Is(err, ErrPurged) { // the file may have been purged after the listing

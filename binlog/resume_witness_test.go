@@ -443,7 +443,8 @@ func testRestoredPrimary(t *testing.T, l *live) {
 			start := r.position(r.t)
 			r.log(row(4), row(5))
 			r.record(cfg.Archive, start)
-			if r.rebuild(5, oldRow(6)); row(4) == oldRow(4) {
+			r.rebuild(5, oldRow(6))
+			if row(4) == oldRow(4) {
 				r.expectRows(cfg, 2, 3, 4, 5, 6)
 			} else {
 				r.expectStop(cfg, "archive")

@@ -84,7 +84,7 @@ func (h *rowsHeader) parse(t eventType, body []byte, postHeaderLen int) (err err
 
 // isIncomplete reports whether the images omit columns or may contain JSON diffs.
 func (h *rowsHeader) isIncomplete() bool {
-	return h.partial || h.op != event.Create && h.before.count < h.columns || h.op != event.Delete && h.after.count < h.columns
+	return h.partial || (h.op != event.Create && h.before.count < h.columns) || (h.op != event.Delete && h.after.count < h.columns)
 }
 
 // readColumnBitmaps reads the number of columns and which of them the images hold.

@@ -25,7 +25,8 @@ func TestRows_Recycled(t *testing.T) {
 		if !ok {
 			continue
 		}
-		if seen[rows] = true; id%100 == 0 {
+		seen[rows] = true
+		if id%100 == 0 {
 			kept[id] = rows.Again()
 		}
 		if got := images(t, rows); got != strconv.Itoa(id) {

@@ -104,7 +104,7 @@ func (r *rowsReader) decodeRow(before, after []event.Value) error {
 		r.fillUnchanged(before, after)
 	}
 	for _, i := range r.plan.notNull {
-		if r.header.op != event.Create && before[i].Kind == event.Null || r.header.op != event.Delete && after[i].Kind == event.Null {
+		if (r.header.op != event.Create && before[i].Kind == event.Null) || (r.header.op != event.Delete && after[i].Kind == event.Null) {
 			return fmt.Errorf("column %s: %w", r.plan.columns[i].Name, errNull)
 		}
 	}

@@ -123,7 +123,7 @@ func TestRows_Malformed(t *testing.T) {
 	}
 	f := func(what string, body []byte, want error) {
 		t.Helper()
-		if _, err := readAll(t, p, typeWriteRows, body); err == nil || want != nil && !errors.Is(err, want) {
+		if _, err := readAll(t, p, typeWriteRows, body); err == nil || (want != nil && !errors.Is(err, want)) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}

@@ -30,7 +30,7 @@ func (s *tail) named(t testing.TB) []string {
 		case event.Heartbeat:
 			s.last = i.Position
 		}
-		if s.last.File == end.File && s.last.Offset >= end.Offset || s.last.File > end.File {
+		if (s.last.File == end.File && s.last.Offset >= end.Offset) || s.last.File > end.File {
 			return out
 		}
 	}
@@ -252,7 +252,7 @@ func TestLive_StatementThrough(t *testing.T) {
 				t.Helper()
 				s := l.tail(t)
 				l.session(t, "SET SESSION binlog_format=STATEMENT", statement)
-				if _, err := s.read(t, l.position(t)); !errors.Is(err, want) || want == nil && err != nil {
+				if _, err := s.read(t, l.position(t)); !errors.Is(err, want) || (want == nil && err != nil) {
 					t.Errorf("%s: %v, want %v", statement, err, want)
 				}
 			}

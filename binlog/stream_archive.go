@@ -56,7 +56,8 @@ func (s *archiveStream) Next(ctx context.Context) (_ [][]byte, err error) {
 	s.events = s.events[:0]
 	for i := range s.batch {
 		e := &s.batch[i]
-		if s.events = append(s.events, e.Data); len(e.Data) >= largebuf.Threshold {
+		s.events = append(s.events, e.Data)
+		if len(e.Data) >= largebuf.Threshold {
 			e.Data = nil // the caller can then release it
 		}
 	}

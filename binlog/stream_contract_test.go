@@ -108,7 +108,7 @@ func testStreamContract(t *testing.T, end error, open openStreamFunc) {
 		deadline := time.Now().Add(timeout)
 		s.SetDeadline(deadline)
 		events, err := s.Next(t.Context())
-		if late := virtual.Since(deadline); late > 0 || late < 0 && len(events) == 0 && err == nil {
+		if late := virtual.Since(deadline); late > 0 || (late < 0 && len(events) == 0 && err == nil) {
 			t.Fatalf("Next returned %d events %s after its deadline", len(events), late)
 		}
 		return events, err

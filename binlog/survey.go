@@ -176,7 +176,8 @@ func (s *survey) run(ctx context.Context, end event.Position) (last event.Positi
 			*g = Group{Tables: g.Tables[:0], reader: r}
 			r.fillPosition(&g.Before)
 		}
-		if err = s.step(ctx); between {
+		err = s.step(ctx)
+		if between {
 			g.Txn, g.Body = r.txn, g.Before.Offset
 			if r.header.Type.betweenGroups() {
 				g.Body = r.pos
@@ -224,7 +225,8 @@ func (s *survey) finishGroup() error {
 		g.Txn = &event.Txn{File: g.Before.File, Pos: g.Before.Offset}
 	}
 	s.advanceTailer()
-	if g.Archived = r.replay != nil; g.Before.File != "" {
+	g.Archived = r.replay != nil
+	if g.Before.File != "" {
 		g.Before.File, g.Before.Offset = g.Txn.File, g.Txn.Pos
 	}
 	g.Committed, g.Precision = time.UnixMicro(r.micros), time.Second

@@ -169,11 +169,11 @@ func (t *Tailer) chooseSource(ctx context.Context) (again bool, err error) {
 	}
 	// A return to the rejected GTIDs would read the same archived transactions forever.
 	isNew := func() bool { return t.readGTIDs().String() != d.rejected.String() }
-	if changed, err := t.skipExcluded(t.cfg.Sources); changed && isNew() || err != nil {
+	if changed, err := t.skipExcluded(t.cfg.Sources); (changed && isNew()) || err != nil {
 		d.rejection, d.failure = nil, nil
 		return changed, err
 	}
-	if changed, err := t.skipErrant(ctx); changed && isNew() || err != nil {
+	if changed, err := t.skipErrant(ctx); (changed && isNew()) || err != nil {
 		d.rejection, d.failure = nil, nil
 		return changed, err
 	}
@@ -191,7 +191,8 @@ func (t *Tailer) refreshServer(ctx context.Context) error {
 	if server.End.CompareOffset(d.server.End) < 0 {
 		return fmt.Errorf("%w (position %s)", errPositionMismatch, t.last)
 	}
-	if d.server = server; d.lacking == nil || server.Has(d.lacking) {
+	d.server = server
+	if d.lacking == nil || server.Has(d.lacking) {
 		d.lacking = nil
 		return nil
 	}
@@ -384,7 +385,7 @@ func (t *Tailer) identifyTimeline(ctx context.Context) error {
 	d := t.detour
 	if d.catalog != nil {
 		head, ok := d.catalog.Head()
-		if passed, err := position.Covers(d.from, head.End); err != nil || ok && !passed {
+		if passed, err := position.Covers(d.from, head.End); err != nil || (ok && !passed) {
 			return err
 		}
 	}
@@ -401,7 +402,8 @@ func (t *Tailer) identifyTimeline(ctx context.Context) error {
 			return fmt.Errorf("%w: %w", errConnectionLost, problem.Quote(err)) // refreshServer reports a permanent cause
 		}
 	}
-	if d.catalog = catalog; valid {
+	d.catalog = catalog
+	if valid {
 		d.timeline = head.Timeline
 	}
 	return nil

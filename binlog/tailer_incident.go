@@ -134,7 +134,8 @@ func (s *incidentScan) scanEvent(file string, e archive.Event) error {
 	if err := h.parse(e.Data); err != nil {
 		return err
 	}
-	switch body := e.Data[headerSize:]; h.Type { //nolint:exhaustive // no other type locates an incident
+	body := e.Data[headerSize:]
+	switch h.Type { //nolint:exhaustive // no other type locates an incident
 	case typeIncident:
 		s.incident = event.Position{File: file, Offset: e.Start}
 	case typeMariaGTID:

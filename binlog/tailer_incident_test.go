@@ -59,7 +59,7 @@ func TestTailer_ArchivedIncident(t *testing.T) {
 				}
 				_, err := tailer.Next(t.Context())
 				named := errors.Is(err, ErrIncident) && strings.Contains(err.Error(), fmt.Sprint(testFile, ":", h.starts[incident].pos))
-				if c.stops && !named || !c.stops && err != nil {
+				if (c.stops && !named) || (!c.stops && err != nil) {
 					t.Errorf("chains from %v, segments of %d bytes, %s: got %v", chains, segmentBytes, c.name, err)
 				}
 				_ = tailer.Close()
@@ -130,7 +130,8 @@ func TestRecord_IncidentAmongSkippedGTIDs(t *testing.T) {
 	cfg, chain := h.recordConfig(), &memoryChain{}
 	cfg.Start = event.Position{Flavor: h.flavor, GTIDs: event.GTIDText("0-7-5")}
 	c := newRecorder(tailerOn(t, cfg, dumpedEvents(h.recordConfig().Start, h.raws)), chain, nil)
-	if err := c.run(t.Context()); len(chain.events) != 3 || c.tailer.last.File != "" {
+	err := c.run(t.Context())
+	if len(chain.events) != 3 || c.tailer.last.File != "" {
 		t.Errorf("got %d events, boundary %s and %v, want 3 events and no offset", len(chain.events), c.tailer.last, err)
 	}
 }

@@ -87,7 +87,8 @@ func (t *Tailer) checkSeam(ctx context.Context, start event.Position, next *arch
 		return fmt.Errorf("%w: %w", errConnectionLost, problem.Quote(err)) // refreshServer reports a permanent cause
 	}
 	// A primary's first file after a restore begins exactly where the histories part.
-	if primary := (position.Facts{ID: start.Server}); strings.HasSuffix(start.File, ".000001") && !server.Galera {
+	primary := (position.Facts{ID: start.Server})
+	if strings.HasSuffix(start.File, ".000001") && !server.Galera {
 		txns = slices.DeleteFunc(txns, func(w witness.Txn) bool { return primary.Originated(w.Source()) })
 	}
 	var results []witnessSearch
@@ -126,7 +127,7 @@ func (t *Tailer) searchArchive(ctx context.Context, r archive.Range, w *witnessS
 		if err != nil {
 			return err
 		}
-		if !h.Continues || first != last && h.Complete > 0 {
+		if !h.Continues || (first != last && h.Complete > 0) {
 			break
 		}
 	}

@@ -97,7 +97,7 @@ func (t *tempTables) isFlagUnexplained(s dbSession, e schema.Effects, explained 
 		t.sessions[key] = sessionKeepsFlag
 		// Outside a stored program, the flag after DROP TABLE does mean a temporary table.
 		return t.contains(s, e.Like) || slices.ContainsFunc(e.Tables, func(id schema.ID) bool {
-			return t.contains(s, id) || !explained && t.sessions[tempTableKey{s.server, s.thread, id}] != sessionKeepsFlag
+			return t.contains(s, id) || (!explained && t.sessions[tempTableKey{s.server, s.thread, id}] != sessionKeepsFlag)
 		})
 	}
 	return s.threadSpecific

@@ -26,7 +26,8 @@ func (h *history) restart() *history {
 // special.
 func (h *history) alone(first uint64, statements ...string) *history {
 	for i, s := range statements {
-		if h.mariaGTID(0, first+uint64(i), 1); s[0] == '!' {
+		h.mariaGTID(0, first+uint64(i), 1)
+		if s[0] == '!' {
 			h.special(s[1:])
 		} else {
 			h.query(s)

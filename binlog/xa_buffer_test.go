@@ -77,7 +77,8 @@ func TestHold_Compacts(t *testing.T) {
 	if size := spillSize(t, h); size != 0 {
 		t.Errorf("nothing is spilled, and the file has %d bytes", size)
 	}
-	if h.dropBranch("small"); h.memory != 0 {
+	h.dropBranch("small")
+	if h.memory != 0 {
 		t.Errorf("nothing is held, and it takes %d bytes", h.memory)
 	}
 	if err := h.close(); err != nil {
@@ -156,7 +157,8 @@ func TestHold_Aborts(t *testing.T) {
 		t.Errorf("held: %+v", h)
 	}
 	h.intact(t, "a", 2, 100)
-	if h.retainOnly(nil); h.memory != 0 || len(h.branches) != 0 {
+	h.retainOnly(nil)
+	if h.memory != 0 || len(h.branches) != 0 {
 		t.Errorf("held: %+v", h)
 	}
 	if err := h.close(); err != nil {

@@ -175,7 +175,7 @@ func (n *Node) mayHandOver() (possible bool) {
 		})
 		for _, name := range s.Connectors() {
 			ours := s.Placement(name).Node == self || s.HandsOver(self, name)
-			possible = possible || others && ours && s.Wanted(name)
+			possible = possible || (others && ours && s.Wanted(name))
 		}
 	})
 	return possible

@@ -35,7 +35,7 @@ func TestAssigner_HandsOver(t *testing.T) {
 	f := func(when string, at time.Time, runs, handing bool, g offsets.Generation) {
 		t.Helper()
 		one, ok := a.assignmentFor(s, "c", at)
-		if ok != runs || ok && (one.HandingOver != handing || one.Generation != g) {
+		if ok != runs || (ok && (one.HandingOver != handing || one.Generation != g)) {
 			t.Errorf("%s: %t, %+v", when, ok, one)
 		}
 	}

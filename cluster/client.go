@@ -76,7 +76,7 @@ func (c *Client) View(ctx context.Context) (View, error) {
 	var last View
 	v, err := callAnyNode(ctx, c, func(ctx context.Context, node string) (View, error) {
 		v, err := c.fetchView(ctx, node)
-		if v.Node == c.cfg.NodeID || v.Node != "" && last.Node != c.cfg.NodeID {
+		if v.Node == c.cfg.NodeID || (v.Node != "" && last.Node != c.cfg.NodeID) {
 			last = v
 		}
 		return v, err
@@ -197,7 +197,8 @@ func callAnyNode[Out any](ctx context.Context, c *Client, attempt func(ctx conte
 			errs = append(errs, err)
 			permanent = permanent && isConfigError(err)
 		}
-		switch err = errors.Join(errs...); {
+		err = errors.Join(errs...)
+		switch {
 		case permanent:
 			return out, err
 		case deadline.Err(ctx) != nil && lastErr != nil:

@@ -113,7 +113,8 @@ func (n *Node) isFileStored(ctx context.Context, c offsets.PutConnector) (stored
 		f := s.File(c.Connector)
 		stored = f.Name == c.File.Name && f.Digest == c.File.Digest
 	}
-	if n.Read(isSame); stored {
+	n.Read(isSame)
+	if stored {
 		err = n.barrier(ctx) // the state of a new or deposed leader may be stale
 		n.Read(isSame)
 	}

@@ -40,7 +40,8 @@ type delivery struct {
 // the connector rejects the message, Deliver returns the connector's error.
 func (n *Node) Deliver(ctx context.Context, connector string, message []byte) error {
 	owner, err := n.findOwner(ctx, connector, "signal")
-	switch d := (delivery{connector, message}); {
+	d := (delivery{connector, message})
+	switch {
 	case err != nil:
 	case owner == n.cfg.NodeID:
 		_, err = n.serveDeliver(ctx, d)

@@ -32,7 +32,7 @@ func TestDeliver_ThroughAnyNode(t *testing.T) {
 			for _, refusal := range []error{ErrNotStreaming, ErrBusy, ErrOutcomeUnknown, errors.New("odd")} {
 				r.refuse(refusal)
 				err := deliver(soon(t), "c", []byte(message))
-				if err == nil || err.Error() != refusal.Error() || !errors.Is(err, refusal) && refusal.Error() != "odd" {
+				if err == nil || err.Error() != refusal.Error() || (!errors.Is(err, refusal) && refusal.Error() != "odd") {
 					t.Errorf("%s: %v, not %v", message, err, refusal)
 				}
 			}
@@ -41,7 +41,8 @@ func TestDeliver_ThroughAnyNode(t *testing.T) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if slices.Sort(want); !slices.Equal(slices.Sorted(slices.Values(r.took)), want) {
+	slices.Sort(want)
+	if !slices.Equal(slices.Sorted(slices.Values(r.took)), want) {
 		t.Errorf("it took %q, want %q", r.took, want)
 	}
 	if now := owner.fsm.appliedIndex(); now >= index+uint64(len(want)) { // some are the cluster's own

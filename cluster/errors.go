@@ -74,7 +74,7 @@ func storageError(dir, op string, err error) error {
 
 func isDiskFull(err error) bool {
 	for _, full := range []syscall.Errno{syscall.ENOSPC, syscall.EDQUOT} {
-		if errors.Is(err, full) || err != nil && strings.Contains(err.Error(), full.Error()) {
+		if errors.Is(err, full) || (err != nil && strings.Contains(err.Error(), full.Error())) {
 			return true
 		}
 	}

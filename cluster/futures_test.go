@@ -17,7 +17,8 @@ func TestFutures_WaitsForAbandonedCalls(t *testing.T) {
 				t.Error("a late call is in time")
 			}
 			began := time.Now()
-			if fs.wait(); virtual.Since(began) != want {
+			fs.wait()
+			if virtual.Since(began) != want {
 				t.Errorf("waited %v, want %v", virtual.Since(began), want)
 			}
 			virtual.Sleep(late)

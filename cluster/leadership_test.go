@@ -167,7 +167,7 @@ func TestLeadership_VerificationDuringTransfer(t *testing.T) {
 
 	term := leader.lead.nextTerm() // as after a pause
 	leader.establishLeadership(soon(t), term)
-	if err := leader.fatalError(); err != nil || !leader.lead.isEstablished() && leader.lead.isCurrent(term) {
+	if err := leader.fatalError(); err != nil || (!leader.lead.isEstablished() && leader.lead.isCurrent(term)) {
 		t.Errorf("ready %t, fatal error %v", leader.lead.isEstablished(), err)
 	}
 }

@@ -168,7 +168,8 @@ func (m *offsetMirror) sendPending(ctx context.Context) error {
 func (m *offsetMirror) setEnds(o sessionKey, pull mark.PullEnds) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.ends[o] = pull; pull == nil {
+	m.ends[o] = pull
+	if pull == nil {
 		delete(m.ends, o)
 	}
 }
@@ -184,7 +185,8 @@ func (m *offsetMirror) addEnds(c offsets.Mirror) (onStored []func()) {
 		m.mu.Lock()
 		pull := m.ends[sessionKey{e.Connector, e.Session}]
 		m.mu.Unlock()
-		if c.Entries[i].Ends = nil; pull == nil {
+		c.Entries[i].Ends = nil
+		if pull == nil {
 			continue
 		}
 		ends, notify := pull(remaining / (len(c.Entries) - i))

@@ -19,7 +19,7 @@ func TestOldLeader_Finalize(t *testing.T) {
 		"node n1 runs release 0.2": {Leader: "n1", Level: offsets.Level2, Members: members(offsets.Level2)},
 		"<nil>":                    {Leader: "n2", Level: offsets.Level2, Members: members(offsets.Level2)},
 	} {
-		if err := v.checkLeaderRelease(); !strings.HasSuffix(fmt.Sprint(err), want) || err != nil && !errors.Is(err, ErrOldRelease) {
+		if err := v.checkLeaderRelease(); !strings.HasSuffix(fmt.Sprint(err), want) || (err != nil && !errors.Is(err, ErrOldRelease)) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}

@@ -64,7 +64,7 @@ func (o outage) describe(c ConnectorView, now time.Time) *status.Outage {
 		return nil
 	}
 	var out status.Outage
-	if c.Error == "" || c.Run != nil && c.Run.Planned {
+	if c.Error == "" || (c.Run != nil && c.Run.Planned) {
 		out.Error, out.Cause, out.FailedLink = o.failure.Error, o.failure.Run.Cause, o.failure.Run.FailedLink
 	}
 	if !o.pendingSince.IsZero() && c.CommitLagSeconds == 0 {

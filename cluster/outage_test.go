@@ -38,7 +38,8 @@ func TestOutages_LastUntilTheConnectorRuns(t *testing.T) {
 			t.Errorf("step %d: got %s, want %s", i, got, step.want)
 		}
 	}
-	if all.record(nil, now.Add(time.Minute)); len(all) > 0 {
+	all.record(nil, now.Add(time.Minute))
+	if len(all) > 0 {
 		t.Error("the outage of a deleted connector is kept")
 	}
 }

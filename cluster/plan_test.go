@@ -301,7 +301,7 @@ func TestPlan_MovesWhatIsDueAndNothingElse(t *testing.T) {
 		for name, c := range v.connectors {
 			m, moves := byName[name]
 			want, toNode := wantMove(v, c, takers)
-			if moves != want || moves && takers[m.node] != toNode {
+			if moves != want || (moves && takers[m.node] != toNode) {
 				t.Fatalf("connector %s %+v: moves is %t, to %q", name, c, moves, m.node)
 			}
 			if handOver := toNode && v.nodes[c.node].live; moves && m.handOver != handOver {

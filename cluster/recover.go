@@ -92,7 +92,8 @@ func (r *Recovery) planMembership(keep []string) error {
 	for _, s := range members {
 		m := Member{ID: string(s.ID), Address: string(s.Address), Voter: s.Suffrage == raft.Voter}
 		r.Before = append(r.Before, m)
-		if m.Voter = true; slices.Contains(keep, m.ID) {
+		m.Voter = true
+		if slices.Contains(keep, m.ID) {
 			r.After = append(r.After, m)
 		}
 	}

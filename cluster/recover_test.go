@@ -205,7 +205,7 @@ func TestRecover_Refused(t *testing.T) {
 	survivor, others := lost(t)
 	refused := func(what string, want error, cfg Config, keep ...string) {
 		t.Helper()
-		if _, err := OpenRecovery(cfg, keep...); err == nil || want != nil && !errors.Is(err, want) {
+		if _, err := OpenRecovery(cfg, keep...); err == nil || (want != nil && !errors.Is(err, want)) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}

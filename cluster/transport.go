@@ -148,7 +148,7 @@ func retryIfClosed(call func() error) error {
 // error text, because the decoder formats errors instead of wrapping them.
 func isClosed(err error) bool {
 	for _, closed := range []error{io.EOF, syscall.ECONNRESET, syscall.EPIPE} {
-		if errors.Is(err, closed) || err != nil && strings.HasSuffix(err.Error(), closed.Error()) {
+		if errors.Is(err, closed) || (err != nil && strings.HasSuffix(err.Error(), closed.Error())) {
 			return true
 		}
 	}

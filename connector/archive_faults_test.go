@@ -137,7 +137,8 @@ func (g *archiveRig) testSplitTransaction() {
 	}
 	publishPart(1)
 	g.moveToArchive()
-	if publishPart(2); g.end().GTIDs != nil {
+	publishPart(2)
+	if g.end().GTIDs != nil {
 		g.reload(g.end())
 		publishPart(3)
 	}

@@ -59,7 +59,8 @@ func (g *archiveRig) configure(changes ...string) {
 }
 
 func (g *archiveRig) check(err error) {
-	if g.t.Helper(); err != nil {
+	g.t.Helper()
+	if err != nil {
 		g.t.Fatal(err)
 	}
 }
@@ -75,7 +76,8 @@ func (g *archiveRig) insert(ids ...int) {
 // query returns the first value of a statement's result, if any.
 func (g *archiveRig) query(statement string) string {
 	rows, err := g.conn.Query(g.t.Context(), statement)
-	if g.check(err); len(rows) == 0 {
+	g.check(err)
+	if len(rows) == 0 {
 		return ""
 	}
 	return rows[0][0].String
@@ -118,7 +120,8 @@ func (g *archiveRig) record() (segments []string) {
 	chain := g.next
 	chain.Stored = func(h archive.Header, _ int64) {
 		segments = append(segments, filepath.Join(g.dir, g.cfg.Archive.Prefix, h.Name.String()))
-		if g.next.Start, g.next.Previous = h.End, h.Name.String(); binlog.Reached(h.End.File, h.End.Offset, end) {
+		g.next.Start, g.next.Previous = h.End, h.Name.String()
+		if binlog.Reached(h.End.File, h.End.Offset, end) {
 			stop()
 		}
 	}
@@ -165,8 +168,11 @@ func (g *archiveRig) reload(pos event.Position) {
 	if g.server.Flavor == mysqltest.MariaDB {
 		g.killDumps()
 		g.query(fmt.Sprintf("RESET MASTER; SET GLOBAL gtid_binlog_state='%s'", pos.GTIDs))
-	} else if g.query("RESET BINARY LOGS AND GTIDS"); pos.GTIDs != nil {
-		g.query(fmt.Sprintf("SET GLOBAL gtid_purged='%s'", pos.GTIDs))
+	} else {
+		g.query("RESET BINARY LOGS AND GTIDS")
+		if pos.GTIDs != nil {
+			g.query(fmt.Sprintf("SET GLOBAL gtid_purged='%s'", pos.GTIDs))
+		}
 	}
 	g.next.Start = g.end()
 	g.next.Origin.Timeline += "'"
@@ -194,7 +200,8 @@ func (g *archiveRig) expectFailure(want error, parts ...string) {
 	var err error
 	g.failure = &err
 	g.run(g.t, g.cfg, 1<<30, logSessionEnded, nil)
-	if g.failure = nil; !errors.Is(err, want) || slices.ContainsFunc(parts, func(p string) bool { return !strings.Contains(err.Error(), p) }) {
+	g.failure = nil
+	if !errors.Is(err, want) || slices.ContainsFunc(parts, func(p string) bool { return !strings.Contains(err.Error(), p) }) {
 		g.t.Fatalf("got %v, want %v with %q; log %v", err, want, parts, g.logs.All())
 	}
 }

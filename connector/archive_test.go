@@ -164,7 +164,7 @@ func (g *archiveRig) testPurgesContinue() {
 				_, err = rows.Next(before[:], after[:])
 				id = after[0].Num
 			}
-			if _, end := item.(event.Commit); end && id > 0 || err != nil {
+			if _, end := item.(event.Commit); (end && id > 0) || err != nil {
 				return id, err
 			}
 		}
@@ -237,7 +237,8 @@ func (g *archiveRig) testDamage() {
 	g.check(err)
 	data[len(data)-50] ^= 1
 	for _, content := range [][]byte{nil, data[:len(data)-60], data} {
-		if g.check(os.RemoveAll(path)); content != nil {
+		g.check(os.RemoveAll(path))
+		if content != nil {
 			g.check(os.WriteFile(path, content, 0o600))
 		}
 		g.expectFailure(binlog.ErrArchive, filepath.Base(path), "gap from ")
@@ -414,7 +415,8 @@ func (g *archiveRig) testSignalsAfterReload() {
 // A definition from the server applies to archived rows only if no DDL follows them.
 func (g *archiveRig) testDefinition() {
 	hide := func() {
-		if g.moveToArchive(); g.end().GTIDs != nil {
+		g.moveToArchive()
+		if g.end().GTIDs != nil {
 			g.reload(g.end())
 		}
 	}

@@ -261,7 +261,7 @@ func (b *blocked) arrived(r record) {
 	}
 	switch v.Op {
 	case "r":
-		if h.reads++; h.changes > 0 && (!h.present || row.V != h.version) || h.reads > 1 && !b.again {
+		if h.reads++; (h.changes > 0 && (!h.present || row.V != h.version)) || (h.reads > 1 && !b.again) {
 			b.t.Errorf("%s: read with version %d for the %d. time, behind %+v", name, row.V, h.reads, *h)
 		}
 	case "d":

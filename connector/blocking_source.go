@@ -34,7 +34,7 @@ func (s *session) newBound(end event.Position) *boundedSource {
 // hasReached reports whether the stream's position p is at or after end. Either may have only
 // GTIDs, for example in the archive of another server.
 func hasReached(p, end event.Position) bool {
-	if p.File != "" && end.File != "" || p.GTIDs == nil || end.GTIDs == nil {
+	if (p.File != "" && end.File != "") || p.GTIDs == nil || end.GTIDs == nil {
 		return binlog.Reached(p.File, p.Offset, end)
 	}
 	reached, _ := position.Covers(p, end) // the reader has parsed both sets

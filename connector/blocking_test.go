@@ -253,7 +253,7 @@ func TestBlocking_Window(t *testing.T) {
 				t.Errorf("row %d did not come", id)
 				continue
 			}
-			window := 10 <= id && id < 14 || 20 <= id && id < 24
+			window := (10 <= id && id < 14) || (20 <= id && id < 24)
 			if server.Flavor == mysqltest.MariaDB { // which tells what its views have
 				window = id == 12 || id == 13 // deleted by then, and of an XA transaction
 			}

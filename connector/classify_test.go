@@ -150,7 +150,7 @@ func TestClassify(t *testing.T) {
 			for stage, past := range stages {
 				ended := past.markTemporary(fmt.Errorf("session: %w", err))
 				class, retryable := problem.ClassOf(ended), problem.IsRetryable(ended)
-				if want := stage >= c.retried; retryable != want || (want || c.retried == never) && class != c.class {
+				if want := stage >= c.retried; retryable != want || ((want || c.retried == never) && class != c.class) {
 					t.Errorf("%s: %v, with %+v: got class %s, retryable %v; want %s, %v", c.why, err, past, class, retryable, c.class, want)
 				}
 			}

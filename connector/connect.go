@@ -92,7 +92,7 @@ func (r *runner) checkUnloggedWrites(ctx context.Context, db *database, findings
 	isOther := stored.State.Position.Server != db.info.ServerID
 	if isOther { // the position's own server may apply replicated changes while it is read-only
 		rows, err = db.srv.Query(ctx, "SHOW GLOBAL VARIABLES LIKE 'read_only'")
-		if err != nil || len(rows) > 0 && rows[0][1].String != "OFF" {
+		if err != nil || (len(rows) > 0 && rows[0][1].String != "OFF") {
 			return err
 		}
 	}

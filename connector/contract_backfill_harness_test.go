@@ -127,7 +127,7 @@ func (r *foldRig) interrupt(topic string) {
 }
 
 func hasSnapshots(s event.State) bool {
-	return !s.Snapshot.IsComplete() || s.Signals != nil && len(s.Signals.Tables)+len(s.Signals.Blocking)+len(s.Signals.Backfill) > 0
+	return !s.Snapshot.IsComplete() || (s.Signals != nil && len(s.Signals.Tables)+len(s.Signals.Blocking)+len(s.Signals.Backfill) > 0)
 }
 
 // finish runs until every snapshot has ended and every change is published.
@@ -194,7 +194,8 @@ func (r *foldRig) consume(line []byte) error {
 	err := json.Unmarshal(line, &record)
 	switch v, topic := record.Value, record.Topic; {
 	case v.Op == "r":
-		if r.snapshots[v.Source.Table]++; v.Source.Snapshot != "true" {
+		r.snapshots[v.Source.Table]++
+		if v.Source.Snapshot != "true" {
 			r.markers = append(r.markers, fmt.Sprint(v.Source.Snapshot, " ", *v.After))
 		}
 	case v.Op == "u":
@@ -207,7 +208,8 @@ func (r *foldRig) consume(line []byte) error {
 		if r.folded[topic] == nil {
 			r.folded[topic] = map[int]foldedRow{}
 		}
-		if r.folded[topic][v.Data.Code] = *v.Data; v.Type == "Snapshot" {
+		r.folded[topic][v.Data.Code] = *v.Data
+		if v.Type == "Snapshot" {
 			r.snapshots[topic]++
 		}
 	case v.Previous != nil:

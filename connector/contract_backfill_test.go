@@ -63,7 +63,8 @@ func (r *foldRig) request(kind string) {
 		r.finish()
 		r.expectSnapshots(nil)
 		stored, _ := r.store.Load(r.t.Context())
-		if stored.State.Signals = of("t"); kind == "signal" {
+		stored.State.Signals = of("t")
+		if kind == "signal" {
 			stored.State.Signals = &event.Signals{Tables: []*event.Incremental{{ID: schema.ID{Database: "d", Name: "t"}, Signal: "s"}}}
 		}
 		r.store.Mirror(stored.State)

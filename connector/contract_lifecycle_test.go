@@ -16,7 +16,7 @@ import (
 func TestContracts_WaitForFinalize(t *testing.T) {
 	for level, want := range map[offsets.Level]error{offsets.Level2: plan.ErrNoContracts, offsets.Level3: nil} {
 		_, err := plan.Make(plan.Input{Config: new(parsed(t, "cdcd.contracts", foldContract("v1", "d.t"))), Level: level})
-		if retryable := problem.IsRetryable(err); !errors.Is(err, want) || err != nil && !retryable {
+		if retryable := problem.IsRetryable(err); !errors.Is(err, want) || (err != nil && !retryable) {
 			t.Errorf("level %d: got %v, retryable %t", level, err, retryable)
 		}
 	}

@@ -36,7 +36,8 @@ func (r crashRun) run(t *testing.T, cfg config.Config, deps Deps) (*Connector, e
 	deps.Metrics = NewMetrics(cfg.Name, nil)
 	deps.OpenSink = func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
 		s := &crashingSink{crashRun: r}
-		if s.Stdout = stdout.New(&s.pending, stdout.Options{OnCommit: h.Committed}); r.wrap != nil {
+		s.Stdout = stdout.New(&s.pending, stdout.Options{OnCommit: h.Committed})
+		if r.wrap != nil {
 			return r.wrap(s), nil
 		}
 		return atomicSink{s}, nil
@@ -67,7 +68,8 @@ func (s *crashingSink) Commit(ctx context.Context, state event.State) error {
 	if s.err != nil {
 		return s.err
 	}
-	if s.err = s.Stdout.Commit(ctx, state); s.lock != nil {
+	s.err = s.Stdout.Commit(ctx, state)
+	if s.lock != nil {
 		s.lock.Lock()
 		defer s.lock.Unlock()
 	}

@@ -128,7 +128,8 @@ func (m *markStream) readBacklog() string { return m.marks.ReadNote(note.Cascade
 // check runs statements, and compares the marks that have a new cause.
 func (m *markStream) check(statements, want string) {
 	m.t.Helper()
-	if m.pass(statements); !wait.Within(wait.Timeout, func() bool { return m.readBacklog() == "" }) {
+	m.pass(statements)
+	if !wait.Within(wait.Timeout, func() bool { return m.readBacklog() == "" }) {
 		m.t.Fatalf("%s: the foreign keys were not read", statements)
 	}
 	var got []string

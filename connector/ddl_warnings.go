@@ -58,7 +58,8 @@ func (s *session) newWarningTracker(ctx context.Context, info source.ServerInfo)
 func (w *warningTracker) Follow(d schema.DDL) ([]schema.Change, error) {
 	rows := w.UnloggedChanges(d)
 	changes, findings, err := w.detector.Follow(d, w.apply)
-	if w.report(findings, d); err == nil {
+	w.report(findings, d)
+	if err == nil {
 		w.countUnmarked(rows, changes, findings)
 	}
 	return changes, err
@@ -174,7 +175,8 @@ func (s *session) warnDroppedDatabase(d schema.DDL, history []*schema.Table) {
 	}
 	exists := map[schema.ID]bool{}
 	for _, t := range history {
-		if exists[t.ID] = true; t.ID.Database != ids[0].Database || !detect.Exists(t) {
+		exists[t.ID] = true
+		if t.ID.Database != ids[0].Database || !detect.Exists(t) {
 			delete(exists, t.ID)
 		}
 	}

@@ -77,7 +77,8 @@ func TestDDLWarnings(t *testing.T) {
 				want = append(want, "CONVERT PARTITION p", "CONVERT PARTITION made", "CONVERT TABLE p", "CONVERT TABLE made")
 			}
 			exec("CREATE TABLE $d.reloaded"+key, "RENAME TABLE $d.t TO $d.old, $d.reloaded TO $d.t, $d.old TO $d.reloaded")
-			if want = append(want, "RENAME TABLE t"); server.Flavor == mysqltest.MariaDB {
+			want = append(want, "RENAME TABLE t")
+			if server.Flavor == mysqltest.MariaDB {
 				exec("ALTER IGNORE TABLE $d.t ADD UNIQUE (id)")
 				want = append(want, "ALTER IGNORE TABLE t")
 			} else {

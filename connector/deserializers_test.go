@@ -285,7 +285,7 @@ func unlike(want, got any, loose bool) string {
 		}
 	case nil:
 		list, isList := got.([]any) // which has no null in Protobuf
-		if isList && len(list) == 0 || loose && slices.Contains([]any{json.Number("0"), json.Number("0.0"), "", false}, got) {
+		if (isList && len(list) == 0) || (loose && slices.Contains([]any{json.Number("0"), json.Number("0.0"), "", false}, got)) {
 			return ""
 		}
 	}

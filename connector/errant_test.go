@@ -59,7 +59,8 @@ func (g *errantRig) publish(cfg config.Config, begun func()) {
 		g.t.Fatalf("published %v, want %v; log %v", got, g.rows, g.logs.All())
 	}
 	others := append(find(`"status":"BEGIN",([^}]+)`), find(`"ddl":"(FLUSH [^"]+)"`)...)
-	if slices.Sort(others); len(others) < len(g.rows) || len(slices.Compact(slices.Clone(others))) != len(others) {
+	slices.Sort(others)
+	if len(others) < len(g.rows) || len(slices.Compact(slices.Clone(others))) != len(others) {
 		g.t.Fatalf("transactions and statements: %v", others)
 	}
 }

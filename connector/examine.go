@@ -65,7 +65,7 @@ func ExamineWith(ctx context.Context, cfg config.Config, out target.Target) []Ch
 func flagVerifiedTopics(ctx context.Context, cfg config.Config, topics []target.Destination) error {
 	withoutTables, err := advice.TargetNeeds(ctx, cfg, nil)
 	for i, d := range topics {
-		topics[i].Verified = d.Contract || d.Keyless == "" && !slices.Contains(withoutTables.Topics, d)
+		topics[i].Verified = d.Contract || (d.Keyless == "" && !slices.Contains(withoutTables.Topics, d))
 	}
 	return err
 }
@@ -89,7 +89,8 @@ func examineServers(ctx context.Context, cfg config.Config) (all []CheckResult, 
 		one := cfg
 		one.Host, one.Port, one.Servers, one.ConnectTimeout = e.Host, e.Port, nil, cfg.Servers.Timeout
 		r, found := examineServer(ctx, one)
-		if all = append(all, CheckResult{"server " + e.String(), r}); len(found) > len(tables) {
+		all = append(all, CheckResult{"server " + e.String(), r})
+		if len(found) > len(tables) {
 			tables = found
 		}
 	}
@@ -221,7 +222,8 @@ func examineRegistries(ctx context.Context, cfg config.Config) (all []CheckResul
 			} else if ok, checked := usable[c.URLs[0]]; ok || !checked {
 				r := examineRegistry(ctx, c)
 				failed := CheckResult{Report: r}.isFatal()
-				if usable[c.URLs[0]] = !failed; failed || !checked {
+				usable[c.URLs[0]] = !failed
+				if failed || !checked {
 					all = append(all, CheckResult{"schema registry", r})
 				}
 			}

@@ -36,7 +36,7 @@ func TestExamineRegistries_Glue(t *testing.T) {
 		t.Setenv("AWS_SECRET_ACCESS_KEY", c.secret)
 		all := examineRegistries(t.Context(), parsed(t, "value.converter", "com.amazonaws.services.schemaregistry.kafkaconnect.AWSKafkaAvroConverter",
 			"value.converter.region", "eu-west-1", "value.converter.registry.name", c.registry))
-		if text := fmt.Sprint(all); strings.Contains(text, "credentials") != (c.secret == "wrong") || c.want == "is reachable" && strings.Contains(text, "Resource") {
+		if text := fmt.Sprint(all); strings.Contains(text, "credentials") != (c.secret == "wrong") || (c.want == "is reachable" && strings.Contains(text, "Resource")) {
 			t.Errorf("%s: wrong advice in %s", c.want, text)
 		}
 		if len(all) != 1 || all[0].isFatal() != c.fatal || !strings.Contains(fmt.Sprint(all), c.want) {

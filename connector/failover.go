@@ -146,7 +146,8 @@ func (t *translator) verifyReached(ctx context.Context, srv *source.Server, info
 
 func (t *translator) fingerprintConfig(srv *source.Server, info source.ServerInfo) binlog.Config {
 	cfg := srv.BinlogConfig(t.cfg.Source(), info)
-	if cfg.Sources = t.cfg.Sources.Published(); t.cfg.Sources.IsSet() {
+	cfg.Sources = t.cfg.Sources.Published()
+	if t.cfg.Sources.IsSet() {
 		cfg.Fallback.Required = t.cfg.Sources.Allows
 	}
 	return cfg

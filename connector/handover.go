@@ -51,7 +51,8 @@ func newHandover(stream Source, p *event.Progress, dial func(context.Context) (*
 		if err != nil {
 			return nil, err
 		}
-		if h.covers, h.ends = append(h.covers, c), append(h.ends, c); v.Omitted == nil || v.Window == "" {
+		h.covers, h.ends = append(h.covers, c), append(h.ends, c)
+		if v.Omitted == nil || v.Window == "" {
 			continue
 		}
 		if c, err = binlog.NewCover(event.Position{Flavor: v.Low.Flavor, GTIDs: event.GTIDText(v.Window)}); err != nil {
@@ -60,7 +61,8 @@ func newHandover(stream Source, p *event.Progress, dial func(context.Context) (*
 		h.ends = append(h.ends, c)
 	}
 	for _, t := range p.Tables {
-		if h.tables[t.ID] = t.Parts; p.Replay {
+		h.tables[t.ID] = t.Parts
+		if p.Replay {
 			h.tables[t.ID] = []event.Part{{}} // the first view contains no streamed change
 		}
 	}

@@ -153,7 +153,8 @@ func TestLabels_FromRows(t *testing.T) {
 	l, cfg := newLive(), liveConfig(t, server, db+".t", "snapshot.mode", "initial", "include.schema.changes", "false", "database.server.id", "7814", "message.key.columns", db+".t:k,v")
 	var err error
 	l.failure = &err
-	if l.run(t, cfg, 2, "", nil); err == nil || !strings.Contains(err.Error(), "add a row with each such label") {
+	l.run(t, cfg, 2, "", nil)
+	if err == nil || !strings.Contains(err.Error(), "add a row with each such label") {
 		t.Fatalf("got %v", err)
 	}
 	server.Exec(t, "INSERT INTO "+db+".t VALUES ('👎', '')")

@@ -122,12 +122,14 @@ func (l *live) start(t *testing.T, cfg config.Config, until string, enough func(
 		}
 		return out, nil
 	}})
-	if l.marks = c.marks; l.inbox != nil {
+	l.marks = c.marks
+	if l.inbox != nil {
 		var calling sync.WaitGroup
 		defer calling.Wait()
 		calling.Go(func() { l.inbox(c) })
 	}
-	if err := c.Run(ctx); l.failure != nil {
+	err := c.Run(ctx)
+	if l.failure != nil {
 		*l.failure = err
 	} else if err != nil {
 		t.Fatal(err)

@@ -141,7 +141,8 @@ func TestFirst_ConstantDDL(t *testing.T) {
 					l, cfg, began := newLive(), liveConfig(t, server, `d\..*`, "snapshot.mode", mode), time.Now()
 					l.run(t, cfg, 1, "", func() {
 						took := time.Since(began) //nolint:forbidigo // the duration is the requirement
-						if t.Logf("%s, DDL every %v: started after %v", mode, interval, took); took > 30*time.Second {
+						t.Logf("%s, DDL every %v: started after %v", mode, interval, took)
+						if took > 30*time.Second {
 							t.Error("want a start within 30 s")
 						}
 						stop()
@@ -202,7 +203,7 @@ func compareDefinitions(t *testing.T, cfg config.Config, l *live) {
 	}
 	unknown := got.Unread()
 	for _, table := range want.Tables() {
-		if tracked := got.Table(table.ID); tracked == nil && (table.ID.Database == "d" || unknown[table.ID] == "") || tracked != nil && !tracked.ReadsAs(table) {
+		if tracked := got.Table(table.ID); (tracked == nil && (table.ID.Database == "d" || unknown[table.ID] == "")) || (tracked != nil && !tracked.ReadsAs(table)) {
 			t.Errorf("%s: got %+v, want %+v", table.ID, tracked, table)
 		}
 	}

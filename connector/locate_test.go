@@ -102,7 +102,8 @@ func TestLocate_TransactionBoundary(t *testing.T) {
 			t.Fatalf("%d events, %v", len(events), err)
 		}
 		for i, e := range events {
-			if text := p.end.File + ":" + e[1].String; i == 0 || e[5].String == "BEGIN" {
+			text := p.end.File + ":" + e[1].String
+			if i == 0 || e[5].String == "BEGIN" {
 				p.is(text, p.end.String())
 			} else {
 				p.refused(text, "inside a transaction")

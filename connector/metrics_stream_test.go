@@ -158,7 +158,8 @@ func TestStreamingMetrics_TargetRetryLoop(t *testing.T) {
 					t.Errorf("%s: got %v, want %v", class, read(), want)
 				}
 			}
-			if recovery(m); slices.Max(read()) > 0 {
+			recovery(m)
+			if slices.Max(read()) > 0 {
 				t.Errorf("%s: got %v after the recovery", class, read())
 			}
 		})

@@ -18,7 +18,8 @@ func TestMetrics_Tags(t *testing.T) {
 		m := NewMetrics(name, tags)
 		m.skipped.WithLabelValues("damaged").Inc()
 		m.recordError("sink", io.EOF)
-		if registry.MustRegister(m); !m.Tagged(maps.Clone(tags)) || m.Tagged(map[string]string{"team": "q"}) {
+		registry.MustRegister(m)
+		if !m.Tagged(maps.Clone(tags)) || m.Tagged(map[string]string{"team": "q"}) {
 			t.Errorf("%s: tagged otherwise", name)
 		}
 	}

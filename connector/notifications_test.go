@@ -90,7 +90,7 @@ func TestParseConfig_Notifications(t *testing.T) {
 			t.Errorf("%v: %+v, %v", changes, c.Notifications, err)
 		}
 		about := func(w property.Warning) bool { return strings.Contains(w.Text, warned) }
-		if warned == "" && len(warnings) > 0 || warned != "" && !slices.ContainsFunc(warnings, about) {
+		if (warned == "" && len(warnings) > 0) || (warned != "" && !slices.ContainsFunc(warnings, about)) {
 			t.Errorf("%v: warnings %v", changes, warnings)
 		}
 	}

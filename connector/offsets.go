@@ -91,13 +91,13 @@ func (s Offsets) Seal(plan ResetPlan, key property.Key, level offsets.Level) Res
 	cancels := len(s.cancelledJobs(*next)) > 0
 	sealer := conditions.Sealer{Connector: s.Connector, Key: key, Logger: zap.NewNop(), Finalized: func() bool { return level >= offsets.Level3 }}
 	next.Signals = sealer.Seal(next.Signals)
-	kept := next.N == 0 || next.Signals.HasSealedConditions() && next.Signals.Conditions != ""
+	kept := next.N == 0 || (next.Signals.HasSealedConditions() && next.Signals.Conditions != "")
 	conditional := slices.ContainsFunc(jobs.List(last.Signals), jobs.Job.IsConditional)
 	storedBeforeLevel3 := level < offsets.Level3 || last.Keys == ""
 	onlyInLostState := storedBeforeLevel3 && s.Delivery != config.Disabled && s.kafkaState().N < last.N
 	if cancels {
 		warn("the unfinished signal snapshots are cancelled; send their signals again.")
-	} else if conditional && !kept || onlyInLostState {
+	} else if (conditional && !kept) || onlyInLostState {
 		warn("any unfinished snapshots with a condition are cancelled, because raft cannot store the conditions; send their signals again.")
 	}
 	if next.N == 0 { // the connector resumes from Kafka's state

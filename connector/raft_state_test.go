@@ -111,7 +111,8 @@ func (r *raftOnly) run(done func(event.State) bool) error {
 	r.logs, r.changes = logs, nil
 	open := func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
 		r.Sink = discardingSink(func(s event.State) {
-			if h.Committed(s); done(s) {
+			h.Committed(s)
+			if done(s) {
 				stop()
 			}
 		})
@@ -120,7 +121,8 @@ func (r *raftOnly) run(done func(event.State) bool) error {
 	c := New(r.cfg, Deps{Store: &r.store, Key: r.key, Metrics: NewMetrics(r.cfg.Name, nil), Logger: zap.New(core), OpenSink: open})
 	if r.request != "" {
 		s, err := signal.Parse("s", "execute-snapshot", r.request)
-		if r.request = ""; err != nil {
+		r.request = ""
+		if err != nil {
 			return err
 		}
 		sending.Go(func() { r.sent = c.Signal(ctx, s) })
@@ -218,7 +220,8 @@ func TestRaftOnly_SignalWaitsForRaft(t *testing.T) {
 	r.expect(func(event.State) bool { return true }, nil, "")
 	r.store.flushErr = ErrUnavailable
 	r.requestSnapshot("incremental")
-	if r.expect(hasFinishedSignal, nil, "r2 r3 r4"); !errors.Is(r.sent, ErrUnavailable) {
+	r.expect(hasFinishedSignal, nil, "r2 r3 r4")
+	if !errors.Is(r.sent, ErrUnavailable) {
 		t.Errorf("the signal returned %v", r.sent)
 	}
 }

@@ -63,7 +63,7 @@ func (s *session) reconfigure(at *startPoint) *reconfiguration {
 	return &reconfiguration{
 		database: s.database, cfg: &s.cfg, log: s.log, out: s.out, at: at, queue: s.queueIn(&at.state),
 		recorder:     routing.Recorder{Config: &s.cfg, Key: s.deps.Key, Durable: !inMemory || s.out.guarantee.StoresState(), MaxBytes: maxRecordedBytes},
-		recordsLists: s.cfg.Snapshot.NewTables || clustered && s.out.isFinalized(),
+		recordsLists: s.cfg.Snapshot.NewTables || (clustered && s.out.isFinalized()),
 	}
 }
 

@@ -128,7 +128,7 @@ func TestSeal_KeepsOrReportsSnapshots(t *testing.T) {
 		t.Helper()
 		state, err := stored.Reset(to, at(9).Position)
 		plan := stored.Seal(ResetPlan{State: state}, key, level)
-		if err != nil || !strings.Contains(plan.Summary, want) || want == "" && plan.Summary != "" || plan.State.Signals.HasConditions() {
+		if err != nil || !strings.Contains(plan.Summary, want) || (want == "" && plan.Summary != "") || plan.State.Signals.HasConditions() {
 			t.Errorf("%s at level %d: %v, %q; want %q", to, level, err, plan.Summary, want)
 		}
 		return plan.State

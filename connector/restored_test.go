@@ -117,7 +117,7 @@ func (r *restorable) expectStop() {
 	before := bytes.Count(r.out.Bytes(), []byte("\n"))
 	r.run(r.t, r.cfg, before+1, "", nil)
 	r.failure = nil
-	if !errors.Is(err, binlog.ErrPurged) && !errors.Is(err, source.ErrReset) || bytes.Count(r.out.Bytes(), []byte("\n")) != before {
+	if (!errors.Is(err, binlog.ErrPurged) && !errors.Is(err, source.ErrReset)) || bytes.Count(r.out.Bytes(), []byte("\n")) != before {
 		r.t.Fatalf("got error %v, want a stop; records:\n%s", err, r.out.String())
 	}
 }

@@ -66,7 +66,8 @@ func TestRun_ServerWithoutBinlog(t *testing.T) {
 			restart("--skip-log-bin")
 			var err error
 			l.inbox, l.failure = nil, &err
-			if l.run(t, cfg, 2, retryMessage, nil); !errors.Is(err, errUnloggedWrites) {
+			l.run(t, cfg, 2, retryMessage, nil)
+			if !errors.Is(err, errUnloggedWrites) {
 				t.Errorf("got %v, want %v", err, errUnloggedWrites)
 			}
 
@@ -74,7 +75,8 @@ func TestRun_ServerWithoutBinlog(t *testing.T) {
 			state := l.state()
 			state.Position.Server = "another"
 			l.store.Mirror(state)
-			if l.run(t, cfg, 2, retryMessage, nil); err != nil || !strings.Contains(fmt.Sprint(l.logged(retryMessage)), "its writes are not logged") {
+			l.run(t, cfg, 2, retryMessage, nil)
+			if err != nil || !strings.Contains(fmt.Sprint(l.logged(retryMessage)), "its writes are not logged") {
 				t.Errorf("got %v and %q, want a retry that mentions the writes", err, l.logged(retryMessage))
 			}
 
@@ -87,7 +89,8 @@ func TestRun_ServerWithoutBinlog(t *testing.T) {
 			}
 
 			l.store = newLive().store
-			if l.run(t, cfg, 2, retryMessage, nil); !strings.HasPrefix(fmt.Sprint(err), "the binlog is off") {
+			l.run(t, cfg, 2, retryMessage, nil)
+			if !strings.HasPrefix(fmt.Sprint(err), "the binlog is off") {
 				t.Errorf("got %v, want the first start to fail", err)
 			}
 		})
@@ -158,7 +161,8 @@ func TestRun_DeletedUnreadFile(t *testing.T) {
 	r.deleteFile(1)
 	var err error
 	r.failure = &err
-	if r.run(t, r.cfg, 1, retryMessage, nil); r.out.Len() > 0 || !strings.Contains(fmt.Sprint(err), "PURGE BINARY LOGS") {
+	r.run(t, r.cfg, 1, retryMessage, nil)
+	if r.out.Len() > 0 || !strings.Contains(fmt.Sprint(err), "PURGE BINARY LOGS") {
 		t.Errorf("got records %q and error %v, want a failure with a remedy", r.out.String(), err)
 	}
 }

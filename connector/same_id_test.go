@@ -77,7 +77,7 @@ func TestRun_SameServerID(t *testing.T) {
 				moved = true
 				moves()
 			}
-			return n >= 5 || n == 3 && restarts
+			return n >= 5 || (n == 3 && restarts)
 		}
 		l.start(t, cfg, "", all, func() {
 			for id := 2; id < 5; id++ {

@@ -30,7 +30,8 @@ type serverWatch struct {
 // stopWatch ends the watch of a session that has returned err. It returns a failover.ErrLeaving if
 // another server of the list may succeed. s may be nil.
 func (r *runner) stopWatch(ctx context.Context, s *session, watch *serverWatch, err error) error {
-	if watch.cancel(nil); watch.stop == nil {
+	watch.cancel(nil)
+	if watch.stop == nil {
 		return err
 	}
 	watch.stop()

@@ -119,7 +119,7 @@ func testInspect(t *testing.T, server *mysqltest.Server, s *source.Server, cfg c
 	if err != nil {
 		t.Fatal(err)
 	}
-	if after.Position.String() == before.Position.String() || after.Position.GTIDs == nil && before.Position.GTIDs != nil {
+	if after.Position.String() == before.Position.String() || (after.Position.GTIDs == nil && before.Position.GTIDs != nil) {
 		t.Errorf("the position did not move: %s, %s", before.Position, after.Position)
 	}
 	other := cfg
@@ -167,7 +167,7 @@ func testRefused(t *testing.T, cfg config.Config) {
 		if err == nil {
 			_ = s.Close()
 		}
-		if err == nil || !strings.Contains(err.Error(), want) || class != nil && !errors.Is(err, class) {
+		if err == nil || !strings.Contains(err.Error(), want) || (class != nil && !errors.Is(err, class)) {
 			t.Errorf("got %v, want %q, %v", err, want, class)
 		}
 		if err != nil && (strings.Contains(err.Error(), "s3cret") || strings.Contains(err.Error(), "wr0ng")) {
@@ -246,7 +246,8 @@ func serverCA(t *testing.T, server *mysqltest.Server) string {
 	if err := server.DB(t).QueryRow("SELECT @@datadir, @@ssl_ca").Scan(&dir, &file); err != nil {
 		t.Fatal(err)
 	}
-	if path := filepath.Join(dir, file); file != "" {
+	path := filepath.Join(dir, file)
+	if file != "" {
 		if _, err := os.Stat(path); err == nil {
 			return path
 		}

@@ -80,7 +80,8 @@ func TestRun_ProgressResetsTheBackoff(t *testing.T) {
 	for _, progress := range []bool{true, false} {
 		c.deps.OpenSink = func(_ context.Context, _ config.Config, h target.Hooks) (Sink, error) {
 			state := c.Status().State
-			if state.N++; progress {
+			state.N++
+			if progress {
 				state.Position = event.Position{File: "binlog.000001", Offset: 100}
 			}
 			h.Committed(state)

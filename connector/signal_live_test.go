@@ -199,7 +199,7 @@ func TestSignal_NotCaptured(t *testing.T) {
 				t.Error(err)
 			}
 			err = c.Signal(t.Context(), s)
-			if (err == nil) != (want == "") || err != nil && (!errors.Is(err, incremental.ErrNotCaptured) || !strings.HasSuffix(err.Error(), want)) {
+			if (err == nil) != (want == "") || (err != nil && (!errors.Is(err, incremental.ErrNotCaptured) || !strings.HasSuffix(err.Error(), want))) {
 				t.Errorf("%s: %v", names, err)
 			}
 		}

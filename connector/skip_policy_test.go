@@ -32,7 +32,8 @@ func TestSkipPolicy(t *testing.T) {
 		r.memory.unrecoverable = refused
 		got := r.shouldSkip(rows, fmt.Errorf("table d.t: %w", cause))
 		entries := logs.FilterMessageSnippet("skipped").All()
-		if logs.TakeAll(); got != (len(r.marks.List()) == 1) {
+		logs.TakeAll()
+		if got != (len(r.marks.List()) == 1) {
 			t.Errorf("%v: skipped=%t, but the marks are %v", cause, got, r.marks.List())
 		}
 		if got != (level != "") || len(entries) > 1 || got != (len(entries) == 1) {

@@ -104,7 +104,8 @@ func (r *snapshotRig) consume(line []byte) error {
 	if v.Op == "t" {
 		return nil
 	}
-	if r.topics[table][*cmp.Or(v.After, v.Before).ID] = true; v.Op == "d" {
+	r.topics[table][*cmp.Or(v.After, v.Before).ID] = true
+	if v.Op == "d" {
 		delete(r.topics[table], *v.Before.ID)
 	}
 	if table != "t" {
@@ -333,7 +334,8 @@ func TestSnapshot_ReloadedWithoutStreamedInserts(t *testing.T) {
 		r.exec("TRUNCATE t", reload)
 		r.renewAt = 5
 		r.run(copied)
-		if r.expectRows("t", 0, 1, 2, 7, 8); r.state.Snapshot.Rows != 2+5 {
+		r.expectRows("t", 0, 1, 2, 7, 8)
+		if r.state.Snapshot.Rows != 2+5 {
 			r.t.Errorf("read %d rows, want 2 before and 5 after the TRUNCATE", r.state.Snapshot.Rows)
 		}
 	}
@@ -451,7 +453,8 @@ func TestSnapshot_SwapInsideView(t *testing.T) {
 		cases[kind+"/other renames"] = func(r *snapshotRig) {
 			prepare(r, kind, "RENAME TABLE hidden TO tmp")
 			r.run(complete)
-			if r.exec("RENAME TABLE t TO _t_old, tmp TO t"); kind != "initial_only" {
+			r.exec("RENAME TABLE t TO _t_old, tmp TO t")
+			if kind != "initial_only" {
 				r.finish()
 			}
 			r.expectRows("t", 1, 2, 3, 4, 5, 6)

@@ -257,7 +257,7 @@ func (r *dropRig) check(kind string) {
 		if started && task == nil && !hasSnapshots(s) {
 			r.stopWriting()
 		}
-		return r.ended || r.name == "initial-only" && s.Snapshot != nil && s.Snapshot.IsComplete()
+		return r.ended || (r.name == "initial-only" && s.Snapshot != nil && s.Snapshot.IsComplete())
 	})
 	if r.server.Flavor == mysqltest.MariaDB && (kind == "initial" || kind == "blocking") {
 		r.warning = "" // one view with an exact position has every row
@@ -266,7 +266,8 @@ func (r *dropRig) check(kind string) {
 	if r.name == "record-key" && kind == "resumed" {
 		want = freedKeyWarning // keys change between the views, but no other row takes them
 	}
-	if r.expectWarnings(want); r.warning == "" {
+	r.expectWarnings(want)
+	if r.warning == "" {
 		r.compare(kind)
 	}
 }
@@ -385,7 +386,8 @@ func (r *dropRig) consume(line []byte) error {
 	}
 	r.topics[topic][after.Code] = after.V
 	if v.Op == "r" {
-		if r.reads++; v.Source.Snapshot != string(event.IncrementalRead) {
+		r.reads++
+		if v.Source.Snapshot != string(event.IncrementalRead) {
 			r.markers = append(r.markers, v.Source.Snapshot)
 		}
 	}

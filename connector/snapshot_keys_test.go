@@ -49,7 +49,8 @@ func TestSnapshot_KeysBetweenViews(t *testing.T) {
 			r.expectWarning(keyChangeWarning, "table", r.db+".t")
 		},
 		"initial_only, updated row": func(r *snapshotRig) {
-			if initialOnly(r, "UPDATE t SET v = 0"); r.logs.FilterMessageSnippet(keyChangeWarning).Len() > 0 {
+			initialOnly(r, "UPDATE t SET v = 0")
+			if r.logs.FilterMessageSnippet(keyChangeWarning).Len() > 0 {
 				r.t.Errorf("got the log %v", r.logs.All())
 			}
 		},
@@ -63,7 +64,8 @@ func TestSnapshot_KeysBetweenViews(t *testing.T) {
 			r.interrupt("initial")
 			r.run(func(s event.State) bool { return !hasSnapshots(s) })
 			r.exec("DELETE FROM t WHERE id = 1")
-			if r.finish(); r.logs.FilterMessageSnippet(freedKeyWarning).Len() > 0 {
+			r.finish()
+			if r.logs.FilterMessageSnippet(freedKeyWarning).Len() > 0 {
 				r.t.Errorf("got the log %v", r.logs.All())
 			}
 		},
@@ -115,7 +117,8 @@ func TestSnapshot_FreedRecordKey(t *testing.T) {
 					},
 				})
 				r.run(nil, func(event.State) bool { return true })
-				switch r.store.state.Signals = of("t"); kind {
+				r.store.state.Signals = of("t")
+				switch kind {
 				case "remainder":
 					r.store.state.Signals.NextBlocking().Signal = event.InitialSignal
 				case "read-only":
@@ -139,7 +142,8 @@ func testAddedDropOption(t *testing.T, server *mysqltest.Server) {
 			r := newDropRig(t, server, dropOption{props: []string{"snapshot.mode", "initial"}, writes: []string{updateSome, updateSeen + " WHERE id > 12"}})
 			r.writing = true
 			r.run(nil, func(s event.State) bool { return !hasSnapshots(s) })
-			if r.writing = false; streamed {
+			r.writing = false
+			if streamed {
 				start := r.store.state.Position.Offset
 				r.run(nil, func(s event.State) bool { return s.Position.Offset > start })
 			}
@@ -166,7 +170,7 @@ func testOmittedByLevel(t *testing.T, server *mysqltest.Server) {
 		r.level, r.writing = level, true
 		r.run(nil, func(s event.State) bool { return !hasSnapshots(s) })
 		state := r.store.state
-		if got := offsets.Needs(offsets.Reset{Offset: offsets.Offset{Snapshot: state.Snapshot}}); got > level || level == offsets.Level4 && got != level {
+		if got := offsets.Needs(offsets.Reset{Offset: offsets.Offset{Snapshot: state.Snapshot}}); got > level || (level == offsets.Level4 && got != level) {
 			t.Errorf("level %d: the views %+v need level %d", level, state.Snapshot.Views, got)
 		}
 	}

@@ -202,7 +202,8 @@ func testLockWait(t *testing.T, server *mysqltest.Server, kind string) {
 	var connector atomic.Pointer[Connector]
 	var reported atomic.Value
 	l.inbox = func(c *Connector) {
-		if connector.Store(c); kind != "initial" {
+		connector.Store(c)
+		if kind != "initial" {
 			_ = c.Signal(t.Context(), snapshotSignal(t, db+".[at]", kind)) // the run may end before the reply
 		}
 	}

@@ -150,7 +150,7 @@ func testSmallTablesCost(t *testing.T, server *mysqltest.Server) {
 		}
 		got := s.markers()
 		if len(got) != smallTableCount || got[0] != "t000 first" || !strings.HasSuffix(got[len(got)-1], " last") ||
-			strings.Count(strings.Join(got, ","), "last_in_data_collection") != smallTableCount-2 || threads == "1" && !slices.IsSorted(got) {
+			strings.Count(strings.Join(got, ","), "last_in_data_collection") != smallTableCount-2 || (threads == "1" && !slices.IsSorted(got)) {
 			t.Errorf("%s threads: got records %v", threads, got)
 		}
 	}

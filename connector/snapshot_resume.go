@@ -139,7 +139,8 @@ func mayDropInserts(cfg *config.Config) bool {
 // the new view contains. Otherwise a row that was published and then deleted would get no delete.
 func (b *startPoint) replayChanges(finalized bool) {
 	p := b.snapshot.progress
-	if b.snapshot.replays = true; finalized {
+	b.snapshot.replays = true
+	if finalized {
 		b.state.Snapshot = new(*b.state.Snapshot) // the start may store it before the first row
 		b.state.Snapshot.Replay, p.Replay = true, true
 	} else { // Progress.Replay cannot be stored, so the new view claims no more than the first

@@ -43,7 +43,8 @@ func TestStatementDML_DroppedTrigger(t *testing.T) {
 	var err error
 	l.failure = &err
 	server.Exec(t, strings.Split("USE "+db+"; CREATE TABLE u (id INT); "+trigger+insert+"DROP TABLE u; INSERT INTO t VALUES (2)", "; ")...)
-	if l.run(t, cfg, 5, "", nil); !errors.Is(err, binlog.ErrStatementUnsure) {
+	l.run(t, cfg, 5, "", nil)
+	if !errors.Is(err, binlog.ErrStatementUnsure) {
 		t.Errorf("got %v, want a stop at the dropped table that had a trigger", err)
 	}
 }
@@ -67,7 +68,8 @@ func TestStatementDML_Cascade(t *testing.T) {
 	server.Exec(t, "SET binlog_format=STATEMENT", "DELETE FROM "+other+".p WHERE id = 1", "SET binlog_format=ROW", "INSERT INTO "+db+".t VALUES (2)")
 	var err error
 	l.failure = &err
-	if l.run(t, cfg, 2, "", nil); err == nil || !strings.Contains(err.Error(), "cascade to "+db+".t") {
+	l.run(t, cfg, 2, "", nil)
+	if err == nil || !strings.Contains(err.Error(), "cascade to "+db+".t") {
 		t.Errorf("got %v, want a stop", err)
 	}
 }
@@ -92,7 +94,8 @@ func TestTruncate_AfterTemporaryTable(t *testing.T) {
 	var err error
 	l.failure, cfg.Format.Skip = &err, nil
 	server.Exec(t, "CALL "+db+".reload()")
-	if l.run(t, cfg, 2, "", nil); err == nil || !strings.Contains(err.Error(), "may have a temporary table") {
+	l.run(t, cfg, 2, "", nil)
+	if err == nil || !strings.Contains(err.Error(), "may have a temporary table") {
 		t.Fatalf("got %v, want a stop", err)
 	}
 
@@ -104,7 +107,8 @@ func TestTruncate_AfterTemporaryTable(t *testing.T) {
 	}
 	l.store.state.Schema++
 	l.store.tables, l.failure = append(l.store.tables, schema.Given(supplied, strings.Fields(from)[0], l.store.state.Schema)), nil
-	if l.run(t, cfg, 2, "", nil); l.logs.FilterMessageSnippet("changed rows without row events").Len() != 1 {
+	l.run(t, cfg, 2, "", nil)
+	if l.logs.FilterMessageSnippet("changed rows without row events").Len() != 1 {
 		t.Errorf("got %v, want a warning of the skipped truncation", l.logs.All())
 	}
 }
@@ -117,7 +121,8 @@ func TestDelete_OnlyGeneratedColumns(t *testing.T) {
 	l, cfg := newLive(), liveConfig(t, server, db+`\.t`, "snapshot.mode", "no_data", "include.schema.changes", "false")
 	l.run(t, cfg, 0, "", nil)
 	server.Exec(t, "DELETE FROM "+db+".t")
-	if l.run(t, cfg, 1, "", nil); l.logs.FilterMessageSnippet("how many rows were deleted").Len() != 1 {
+	l.run(t, cfg, 1, "", nil)
+	if l.logs.FilterMessageSnippet("how many rows were deleted").Len() != 1 {
 		t.Errorf("got %v, want a warning", l.logs.All())
 	}
 }

@@ -15,7 +15,8 @@ func TestStatus_Throttled(t *testing.T) {
 		b := statusBoard{metrics: &Metrics{throttled: prometheus.NewCounter(prometheus.CounterOpts{Name: "throttled_total"})}}
 		f := func(name string, after time.Duration, want bool) {
 			t.Helper()
-			if virtual.Sleep(after); (b.describeThrottle() != "") != want {
+			virtual.Sleep(after)
+			if (b.describeThrottle() != "") != want {
 				t.Errorf("%s: the warning is %q", name, b.describeThrottle())
 			}
 		}

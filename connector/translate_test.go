@@ -109,7 +109,7 @@ func (s *session) readAll(t *testing.T, pos event.Position, info source.ServerIn
 			break
 		}
 	}
-	if len(got) != len(values) || len(got) > 0 && got[0] != values[0] {
+	if len(got) != len(values) || (len(got) > 0 && got[0] != values[0]) {
 		t.Errorf("read %v, want %v", got, values)
 	}
 	return nil

@@ -228,7 +228,8 @@ func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, n
 		view: v, sameTable: sameTable(v.low, o.log, o.reader.marks), end: w.end, replaced: w.replaced, missing: map[schema.ID]bool{}, otherDDL: w.otherDDL,
 		deferred: w.deferred, meta: event.Meta{File: v.low.Position.File, Pos: v.low.Position.Offset},
 	}
-	if plan.progress = u.progress; !u.blocking {
+	plan.progress = u.progress
+	if !u.blocking {
 		restarted := map[schema.ID]bool{}
 		if !o.cfg.Snapshot.Streams() {
 			restarted = w.reclaimStreamed()
@@ -246,7 +247,8 @@ func (o *viewOpener) tryView(ctx context.Context, srv *source.Server, v *view, n
 			continue
 		}
 		renamedAway := w.renamed[p.ID] && !w.deferred[p.ID]
-		if plan.skipped = append(plan.skipped, p); renamedAway || plan.missing[p.ID] {
+		plan.skipped = append(plan.skipped, p)
+		if renamedAway || plan.missing[p.ID] {
 			plan.vacated = append(plan.vacated, p.ID)
 		}
 	}
@@ -266,7 +268,8 @@ func (o *viewOpener) planTables(plan *snapshotPlan, u *viewRequest, window *snap
 			return problem.Kind{Advice: problem.StartOver("")}.Errorf("snapshot table %s: %w", p.ID, schema.ErrUnknownTable)
 		}
 		statement := userselect.Parse(u.query(p.ID))
-		if t.Query = userselect.Complete(o.cfg, t.Table, statement.Text); statement.Ordered {
+		t.Query = userselect.Complete(o.cfg, t.Table, statement.Text)
+		if statement.Ordered {
 			plan.ordered = append(plan.ordered, p.ID)
 		}
 		if t.Window, err = window.Of(p.ID); err != nil {

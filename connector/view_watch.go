@@ -33,7 +33,8 @@ func (o *viewOpener) scanToView(ctx context.Context, v *view, u *viewRequest) (*
 		w.truncated = map[schema.ID]bool{}
 	}
 	for _, p := range u.progress.Tables {
-		if w.unfinished[p.ID] = !p.IsComplete(); len(p.Parts) > 1 && !p.IsComplete() {
+		w.unfinished[p.ID] = !p.IsComplete()
+		if len(p.Parts) > 1 && !p.IsComplete() {
 			w.partial[p.ID] = nil
 		}
 	}
@@ -178,7 +179,8 @@ func (w *viewWatch) reclaimStreamed() map[schema.ID]bool {
 		if !w.unfinished[id] || w.Table(id) == nil {
 			continue
 		}
-		if delete(w.streamed, id); w.emptied[id] {
+		delete(w.streamed, id)
+		if w.emptied[id] {
 			restarted[id] = true
 		}
 	}

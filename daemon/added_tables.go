@@ -108,7 +108,7 @@ func (c configChange) noteHiding(ctx context.Context, to registry) error {
 // and exclude lists are unchanged.
 func (c configChange) addedTables(ctx context.Context) (tables, commands []string, err error) {
 	changed := slices.ContainsFunc(filterProperties, func(name string) bool { return c.previous[name] != c.props[name] })
-	if c.stored.Position.IsZero() || c.previous != nil && !changed {
+	if c.stored.Position.IsZero() || (c.previous != nil && !changed) {
 		return nil, nil, nil
 	}
 	cfg, err := c.parse()

@@ -42,7 +42,8 @@ func TestArchiverGuard_LastAttemptWaitsForConnectors(t *testing.T) {
 	dir := t.TempDir()
 	for _, want := range []archiverMode{archiverRunning, archiverRunning, archiverQueued, archiverQueued} {
 		g := openArchiverGuard(dir, func() bool { return true }, zap.NewNop())
-		if g.admit([]connector.Job{{Name: "a", Revision: 1}}, nil, time.Now()); g.mode("a") != want {
+		g.admit([]connector.Job{{Name: "a", Revision: 1}}, nil, time.Now())
+		if g.mode("a") != want {
 			t.Fatalf("got mode %d, want %d", g.mode("a"), want)
 		}
 	}

@@ -100,7 +100,8 @@ func (c Config) validate() error {
 	}
 	identifier := func(name, value string) {
 		const limit = 255 // the node protocol encodes the length in one byte
-		if required(name, value); len(value) > limit {
+		required(name, value)
+		if len(value) > limit {
 			errs = append(errs, fmt.Errorf("%s is longer than %d bytes", name, limit))
 		}
 	}

@@ -63,7 +63,8 @@ func (c *configCheck) checkAll(ctx context.Context, path string, log *zap.Logger
 	}
 	s, err := parseSettings(c.Config, worker, nil, log)
 	c.add("", err)
-	if _, invalid := s.Kafka.SASL.NewMechanism(); err == nil {
+	_, invalid := s.Kafka.SASL.NewMechanism()
+	if err == nil {
 		c.add("kafka.sasl.mechanism: ", problem.Kind{Subject: "kafka.sasl.mechanism"}.Wrap(invalid))
 	}
 	c.add("", c.checkNodePulsar(worker.References, log))
@@ -112,7 +113,7 @@ func (c *configCheck) checkSecret(files []configfile.Connector) {
 	if secret == "" && len(c.Cluster.Peers) <= 1 {
 		return // secretKey would create the key file
 	}
-	if _, err := c.references().Offline().ResolveKey(secret); err != nil || hasReference(secret) && !c.resolve {
+	if _, err := c.references().Offline().ResolveKey(secret); err != nil || (hasReference(secret) && !c.resolve) {
 		c.add("cluster.secret: ", err)
 		return
 	}
@@ -121,7 +122,8 @@ func (c *configCheck) checkSecret(files []configfile.Connector) {
 		return
 	}
 	key, err := secretKey(c.Config, files)
-	if c.add("", err); key.IsWeak() {
+	c.add("", err)
+	if key.IsWeak() {
 		c.warnings = append(c.warnings, "cluster.secret is easy to guess; use a random string, such as the output of: openssl rand -base64 32")
 	}
 }

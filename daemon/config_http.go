@@ -37,7 +37,7 @@ type httpUser struct {
 
 func (c httpConfig) validate() error {
 	var errs []error
-	if (c.TLS.Cert == "") != (c.TLS.Key == "") || c.TLS.CA != "" && c.TLS.Cert == "" {
+	if (c.TLS.Cert == "") != (c.TLS.Key == "") || (c.TLS.CA != "" && c.TLS.Cert == "") {
 		errs = append(errs, errors.New("http.tls needs cert and key; set both"))
 	}
 	if g, err := access.ParseRole(c.guestRole()); err != nil || g > access.Read {

@@ -16,7 +16,8 @@ func TestClusterChange_RefusedByDefault(t *testing.T) {
 	h := api.Handler(api.Config{Gatherer: registry, Registerer: registry, Token: "admin", Connectors: connectWorker{}}, true)
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/cluster", strings.NewReader(`{"action":"finalize"}`))
 	r.SetBasicAuth("any", "admin")
-	if h.ServeHTTP(w, r); w.Code != http.StatusForbidden || !strings.Contains(w.Body.String(), "http.membership") {
+	h.ServeHTTP(w, r)
+	if w.Code != http.StatusForbidden || !strings.Contains(w.Body.String(), "http.membership") {
 		t.Errorf("got %d %s", w.Code, w.Body)
 	}
 	w = httptest.NewRecorder()

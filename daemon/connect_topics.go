@@ -65,7 +65,8 @@ func (w *topicWatch) Append(ctx context.Context, b *format.Batch) error {
 		if topic == last {
 			continue
 		}
-		if last = topic; w.seen[topic] != round {
+		last = topic
+		if w.seen[topic] != round {
 			w.seen[topic] = round
 			w.tracker.add(w.connector, topic.Name)
 		}

@@ -147,7 +147,8 @@ func TestCrashGuard_WhatClearsTheNote(t *testing.T) {
 	} {
 		n := newGuardedNode(t, "a")
 		n.crash()
-		if event(n); len(n.disk) != 0 {
+		event(n)
+		if len(n.disk) != 0 {
 			t.Errorf("%s: notes %v, want none", name, n.disk)
 		}
 	}
@@ -166,7 +167,8 @@ func TestCrashGuard_BlockedSuspect(t *testing.T) {
 		n.catchUp("b")
 	}
 	n.runs["a"] = connector.Run{Status: connector.Status{Phase: connector.Running}}
-	if n.step(0); n.disk["a"].Attempts != 2 {
+	n.step(0)
+	if n.disk["a"].Attempts != 2 {
 		t.Errorf("notes %v: the attempt must count once the connector runs", n.disk)
 	}
 }

@@ -49,7 +49,7 @@ func (f Finder) ReadDeadLetters(ctx context.Context, name string, visit func(wri
 	default:
 		err = scanCommitted(ctx, target.Config, topic, visitOwn)
 	}
-	if err == nil || errors.Is(err, kafka.ErrMissingTopic) && a.Stored.Offset.DeadLetterTotal == 0 { // the first letter creates the topic
+	if err == nil || (errors.Is(err, kafka.ErrMissingTopic) && a.Stored.Offset.DeadLetterTotal == 0) { // the first letter creates the topic
 		return nil
 	}
 	return fmt.Errorf("read the dead letter topic %s: %w", topic, err)

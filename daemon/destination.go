@@ -39,7 +39,7 @@ func sinkTypeOf(props property.Map) string {
 // cdcd.yaml cannot redirect the connector. It does not modify props.
 func (c Config) PinDestination(props property.Map) property.Map {
 	byDefault := sinkTypeOf(props) == "" && !c.hasKafka() && len(c.Pulsar) > 0
-	if props == nil || !byDefault && sinkTypeOf(props) != pulsarType {
+	if props == nil || (!byDefault && sinkTypeOf(props) != pulsarType) {
 		return props
 	}
 	props = maps.Clone(props)

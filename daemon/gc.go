@@ -40,7 +40,8 @@ func (t *gcTuner) add(counter *int, n int) {
 	if needed == t.lowered {
 		return
 	}
-	if t.lowered = needed; needed {
+	t.lowered = needed
+	if needed {
 		t.savedPercent = debug.SetGCPercent(bulkGCPercent)
 	}
 	if !needed || t.savedPercent < bulkGCPercent { // a lower value, or off, is kept

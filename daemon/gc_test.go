@@ -28,7 +28,8 @@ func TestGCTuner(t *testing.T) {
 		if got := percent(); got != during {
 			t.Errorf("GOGC=%d: %d while it is asked for, want %d", before, got, during)
 		}
-		if second(); percent() != before {
+		second()
+		if percent() != before {
 			t.Errorf("GOGC=%d: %d afterwards", before, percent())
 		}
 	}
@@ -53,7 +54,8 @@ func TestTableCache_LowersGOGCWhileManyTablesAreUsed(t *testing.T) {
 		if isRestored() {
 			t.Error("GOGC is not lowered")
 		}
-		if runtime.KeepAlive(tables); !wait.Within(wait.Timeout, isRestored) {
+		runtime.KeepAlive(tables)
+		if !wait.Within(wait.Timeout, isRestored) {
 			t.Error("GOGC stays low without tables")
 		}
 	}

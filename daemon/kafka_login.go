@@ -53,7 +53,7 @@ func (k *kafkaLogin) reloadCredentials() {
 	reloaded, err := kafka.ReadProperties("kafka.", cfg.Kafka, cfg.ConnectorWorker().References.Resolve)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if old := k.settings.Kafka.SASL; err != nil || reloaded.SASL.User == old.User && reloaded.SASL.Password == old.Password && reloaded.SASL.OAuth == nil {
+	if old := k.settings.Kafka.SASL; err != nil || (reloaded.SASL.User == old.User && reloaded.SASL.Password == old.Password && reloaded.SASL.OAuth == nil) {
 		return // the caller reports the authentication error
 	}
 	k.settings.Kafka.SASL = reloaded.SASL

@@ -37,7 +37,8 @@ func (a Admin) ClearMarks(ctx context.Context, name string, r status.ClearReques
 		r.Outputs, rest = rest[:n], rest[n:]
 		var cleared []mark.Key
 		err := a.requestMarks(ctx, name, connectorRequest{Clear: &r}, &cleared)
-		if all.Cleared = append(all.Cleared, cleared...); err != nil || len(rest) == 0 {
+		all.Cleared = append(all.Cleared, cleared...)
+		if err != nil || len(rest) == 0 {
 			return all, err
 		}
 	}

@@ -50,7 +50,8 @@ func TestMarks_BeforeAndAfterFinalize(t *testing.T) {
 		t.Helper()
 		_, clearErr := admin.ClearMarks(ctx, "marked", status.ClearRequest{Selector: selected, By: by})
 		list, err := admin.Marks(ctx, "marked")
-		if check(clearErr, err); len(list.Marks) != want || list.Volatile != volatile {
+		check(clearErr, err)
+		if len(list.Marks) != want || list.Volatile != volatile {
 			t.Fatalf("after a %s: %d marks, volatile %t; want %d, %t", by, len(list.Marks), list.Volatile, want, volatile)
 		}
 	}

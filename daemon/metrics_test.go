@@ -72,7 +72,8 @@ func TestConnectorMetrics_SharedPrefixAndFailedBuild(t *testing.T) {
 		`debezium_metrics_Connected{context="streaming",name="crm",plugin="mariadb"} 0`,
 		`debezium_metrics_Connected{context="streaming",name="shop",plugin="mysql",team="x"} 0`,
 	}
-	if slices.Sort(got); !slices.Equal(got, want) {
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
 		t.Errorf("status %d: got %q, want %q", w.Code, got, want)
 	}
 }

@@ -131,7 +131,8 @@ func (r runningMonitor) withTarget(target monitorTarget, failover monitor.Failov
 		r.mayArchive = mayArchive(c.node, c.key, c.name)
 	}
 	c.failover.Store(&failover)
-	if target.chosen, target.candidates = failover.Server, -1; failover.Standbys != nil {
+	target.chosen, target.candidates = failover.Server, -1
+	if failover.Standbys != nil {
 		target.candidates = failover.Standbys.Candidates
 	}
 	r.monitorTarget = target

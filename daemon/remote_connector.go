@@ -108,7 +108,7 @@ func usesLegacyKeys(cfg config.Config, stored cluster.Stored) bool {
 		return true
 	}
 	keys := cmp.Or(cfg.Keys, stored.Offset.Keys)
-	return keys == event.LegacyKeys || keys == "" && stored.Offset.Schema != 0
+	return keys == event.LegacyKeys || (keys == "" && stored.Offset.Schema != 0)
 }
 
 func (c *RemoteConnector) load(ctx context.Context) (appliedConnector, error) {

@@ -64,7 +64,7 @@ func checkNoLiteralSecrets(data string, files []configfile.Connector) error {
 // file is safe, because nothing was encrypted with it.
 func loadOrCreateKey(path string) (property.Key, error) {
 	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && len(text) == 0 {
+	if errors.Is(err, fs.ErrNotExist) || (err == nil && len(text) == 0) {
 		text = []byte(rand.Text())
 		dir := filepath.Dir(path)
 		if err = os.MkdirAll(dir, 0o700); err == nil {

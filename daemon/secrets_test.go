@@ -22,7 +22,7 @@ func TestHTTPToken_EmptyIsAnError(t *testing.T) {
 		t.Helper()
 		rules, err := httpConfig{Token: configured}.accessRules(property.References{})
 		token := rules.Token
-		if token != want || (err == nil) != (problem == "") || err != nil && !strings.Contains(err.Error(), problem) {
+		if token != want || (err == nil) != (problem == "") || (err != nil && !strings.Contains(err.Error(), problem)) {
 			t.Errorf("%s: %q, %v", configured, token, err)
 		}
 	}

@@ -100,7 +100,7 @@ func checkWaitsForPeer(t *testing.T, message string, awaitAssignment bool) {
 	startWatchNodes(owner)
 	wait.Until(t, "n0 waits or starts the connector", func() bool {
 		waits := owner.logs.FilterMessageSnippet("waiting for other nodes to submit").Len() > 0
-		return waits && (!awaitAssignment || len(owner.runner.starter.listRuns()) > 0) || len(owner.runner.manager.Runs()) > 0
+		return (waits && (!awaitAssignment || len(owner.runner.starter.listRuns()) > 0)) || len(owner.runner.manager.Runs()) > 0
 	})
 	if len(owner.runner.manager.Runs()) > 0 {
 		t.Fatal("n0 runs the old configuration while n1 submits the edit")

@@ -115,7 +115,7 @@ func (s *starter) setOutdated(names []string) {
 // mustWaitLocked reports whether a connector is held, or its assignment has an outdated
 // configuration. Assignments arrive asynchronously, so they can lag behind the raft state.
 func (s *starter) mustWaitLocked(j connector.Job) bool {
-	return slices.Contains(s.held, j.Name) || slices.Contains(s.outdated, j.Name) || s.heldByPeers != nil && s.heldByPeers(j.Name) || j.Revision < s.revision(j.Name)
+	return slices.Contains(s.held, j.Name) || slices.Contains(s.outdated, j.Name) || (s.heldByPeers != nil && s.heldByPeers(j.Name)) || j.Revision < s.revision(j.Name)
 }
 
 // wakeUp makes the run goroutine look for connectors to start.

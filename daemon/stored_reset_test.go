@@ -50,7 +50,7 @@ func TestStored_ConcurrentResumeFailsChange(t *testing.T) {
 		if err := sc.DefineTable(ctx, &schema.Table{ID: schema.ID{Database: "d", Name: "t"}, Version: 1}, state); !errors.Is(err, want) {
 			t.Errorf("resumed before the %s: got %v, want %v", step, err, want)
 		}
-		if stored, err := store.Load(ctx); err != nil || step != "reset" && stored.Session.ID != 0 {
+		if stored, err := store.Load(ctx); err != nil || (step != "reset" && stored.Session.ID != 0) {
 			t.Errorf("resumed before the %s: stored %+v, %v", step, stored, err)
 		}
 	}

@@ -79,5 +79,5 @@ func (s submission) markOutdated(err error, f configfile.Connector, stored []byt
 
 // selectsData reports whether a property selects tables, or hides columns or their values.
 func selectsData(name string) bool {
-	return slices.Contains(filterProperties, name) || strings.HasPrefix(name, "column.") && !strings.HasPrefix(name, "column.propagate.")
+	return slices.Contains(filterProperties, name) || (strings.HasPrefix(name, "column.") && !strings.HasPrefix(name, "column.propagate."))
 }

@@ -202,7 +202,8 @@ func TestSubmit_OtherSecretReplacesNothing(t *testing.T) {
 	second.secret("another text that nobody knows")
 	for _, version := range []string{"1", "2"} {
 		second.starts(version)
-		if first.has("1"); len(second.waiting) != 1 {
+		first.has("1")
+		if len(second.waiting) != 1 {
 			t.Fatalf("%v have to wait", second.waiting)
 		}
 	}
@@ -212,7 +213,8 @@ func TestSubmit_OtherSecretReplacesNothing(t *testing.T) {
 	second.secret("another text that nobody knows")
 	good = false
 	second.starts("1")
-	if second.has("1"); len(second.waiting) > 0 {
+	second.has("1")
+	if len(second.waiting) > 0 {
 		t.Fatalf("%v have to wait", second.waiting)
 	}
 }

@@ -63,7 +63,8 @@ func TestRaftStore_SharesDefinitions(t *testing.T) {
 	runtime.GC()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.sweepLocked(); len(d.byHash) != 0 {
+	d.sweepLocked()
+	if len(d.byHash) != 0 {
 		t.Errorf("%d definitions that nobody has are known", len(d.byHash))
 	}
 }

@@ -96,7 +96,7 @@ func (p *filePeers) requestFile(ctx context.Context, m cluster.Member, name stri
 // checkPeers returns errFilesDiffer if a watched file may be stale. rollback is true if the file
 // must be stored even though the connector has had that configuration before.
 func (s submission) checkPeers(ctx context.Context, f configfile.Connector, stored, before []byte) (rollback bool, err error) {
-	if s.peers == nil || stored != nil && !s.canDecrypt(f.Name, stored) {
+	if s.peers == nil || (stored != nil && !s.canDecrypt(f.Name, stored)) {
 		return false, nil
 	}
 	digest := s.key.Digest(f.Name, f.Config)
@@ -106,7 +106,7 @@ func (s submission) checkPeers(ctx context.Context, f configfile.Connector, stor
 		unseen = st.Level() >= offsets.Level2 && !st.Outdated(f.Name, digest)
 		fromFile = st.File(f.Name).Name != ""
 	})
-	if isNew || unseen && s.equalConfigs(f.Name, before, stored) {
+	if isNew || (unseen && s.equalConfigs(f.Name, before, stored)) {
 		return false, nil
 	}
 	// If this node saw no edit, a node that is down may be the only one with the newest file.

@@ -138,7 +138,7 @@ func (n *watchNode) expectProblem(want string) {
 			got += fmt.Sprintln(name, c.Ready())
 		}
 	}
-	if !strings.Contains(got, want) || want == "" && got != "" {
+	if !strings.Contains(got, want) || (want == "" && got != "") {
 		n.t.Fatalf("/readyz reports %q, want %q", got, want)
 	}
 }
@@ -448,7 +448,8 @@ func TestWatch_NodesSeeChangesAtDifferentTimes(t *testing.T) {
 	step := func(node int, file, want string) {
 		t.Helper()
 		n := nodes[node]
-		if n.mount(); file != "" {
+		n.mount()
+		if file != "" {
 			n.mount("shop.json", shop(file))
 		}
 		wait.Until(t, "the change is applied", func() bool {

@@ -46,7 +46,8 @@ func TestTxn_ID(t *testing.T) {
 	if id := txn.ID(); id != "binlog.000007:197" {
 		t.Error(id)
 	}
-	if txn.GTID = "0-1-7"; txn.ID() != "0-1-7" {
+	txn.GTID = "0-1-7"
+	if txn.ID() != "0-1-7" {
 		t.Error(txn.ID())
 	}
 }

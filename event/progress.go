@@ -101,7 +101,8 @@ func (p *Progress) updateTables(tables map[schema.ID]bool, change func(*TablePro
 	next := *p
 	next.Tables = make([]*TableProgress, len(p.Tables))
 	for i, t := range p.Tables {
-		if next.Tables[i] = t; tables[t.ID] {
+		next.Tables[i] = t
+		if tables[t.ID] {
 			next.Tables[i] = change(t)
 		}
 	}

@@ -172,7 +172,7 @@ func clearStruct(v reflect.Value, match func(rule) bool) (_ reflect.Value, chang
 	fields := rules[t.Name()]
 	for i := range t.NumField() {
 		field := v.Field(i)
-		if field.IsZero() || field.Kind() == reflect.Slice && field.Len() == 0 {
+		if field.IsZero() || (field.Kind() == reflect.Slice && field.Len() == 0) {
 			continue
 		}
 		next, differs := reflect.Zero(field.Type()), true

@@ -73,7 +73,7 @@ func (m *model) writer(name string) (writer Session) {
 		before.accept(m.at[i], c)
 		one, mirror := c.(Mirror)
 		reset, ok := c.(Reset)
-		if mirror && one.Entries[0].Connector == name || ok && reset.Connector == name {
+		if (mirror && one.Entries[0].Connector == name) || (ok && reset.Connector == name) {
 			writer = before.session(name)
 		}
 	}

@@ -45,7 +45,7 @@ func (s *State) applyPlace(c Place) error {
 
 func (s *State) applyMove(m Move) error {
 	conn, ok := s.connectors[m.Connector]
-	if !ok || m.Node != "" && conn.config == nil {
+	if !ok || (m.Node != "" && conn.config == nil) {
 		return fmt.Errorf("%w: %s", ErrUnknownConnector, m.Connector)
 	}
 	if conn.placement.matchesMove(m) {

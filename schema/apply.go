@@ -111,7 +111,7 @@ func tableID(tokens []token, database string) ID {
 // isSequence reports whether tokens[i] is the keyword in CREATE, ALTER or DROP SEQUENCE, as opposed to
 // an identifier.
 func isSequence(tokens []token, i int) bool {
-	return i > 0 && tokens[i].is("SEQUENCE") && (i == 1 && tokens[0].isAny("CREATE", "ALTER", "DROP") || tokens[i-1].is("REPLACE"))
+	return i > 0 && tokens[i].is("SEQUENCE") && ((i == 1 && tokens[0].isAny("CREATE", "ALTER", "DROP")) || tokens[i-1].is("REPLACE"))
 }
 
 // newApplier converts a DDL statement to syntax that the TiDB parser accepts, and parses it.

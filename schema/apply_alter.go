@@ -81,7 +81,8 @@ func (f *applier) alterTable(s *ast.AlterTableStmt) error {
 		a.after.ID = a.target
 		f.makeSequence(a.after)
 	case f.src.notSequence && before.Sequence:
-		if a.after.ID, a.after.Sequence = a.target, false; a.target != id {
+		a.after.ID, a.after.Sequence = a.target, false
+		if a.target != id {
 			f.dropEntry(id)
 		}
 		f.putVersion(Altered, a.after, ID{})
@@ -111,7 +112,7 @@ func (a *alteration) applyEncodings() error {
 	database := a.f.explicitDefault(a.f.databaseEncoding(a.before.ID.Database))
 	e, err := a.f.src.charset.resolve(encoding{a.before.Charset, a.before.Collation}, database)
 	options := e
-	a.f.inheritsCharset = a.f.src.charset.charset == "default" || a.f.src.convert != nil && a.f.src.convert.charset == "default"
+	a.f.inheritsCharset = a.f.src.charset.charset == "default" || (a.f.src.convert != nil && a.f.src.convert.charset == "default")
 	if err == nil && a.f.src.convert != nil {
 		if e, err = a.f.src.convert.resolve(e, a.f.convertDefault(database)); err == nil {
 			for i := range a.after.Columns {

@@ -24,7 +24,7 @@ func (f *applier) buildColumn(def *ast.ColumnDef, table encoding) (Column, error
 		}
 	}
 	if f.ddl.Printed && f.ddl.Group == "" { // SHOW CREATE TABLE omits the NULL of an AUTO_INCREMENT column
-		c.Nullable = c.Nullable || c.AutoIncrement && !n.nullWritten
+		c.Nullable = c.Nullable || (c.AutoIncrement && !n.nullWritten)
 	}
 	c.Nullable = c.Nullable && !n.primary // even if IF NOT EXISTS skips the key
 	if c.Generated && !n.rowTime && f.tracker.flavor == FlavorMariaDB {

@@ -17,7 +17,7 @@ func (f *applier) createTable(s *ast.CreateTableStmt) error {
 		return nil
 	}
 	switch {
-	case s.TemporaryKeyword != ast.TemporaryNone, s.IfNotExists && (f.lookupEntry(id) != nil || f.unknownReason(id) != "" && !f.ddl.Executed):
+	case s.TemporaryKeyword != ast.TemporaryNone, s.IfNotExists && (f.lookupEntry(id) != nil || (f.unknownReason(id) != "" && !f.ddl.Executed)):
 		return nil
 	case s.Select != nil:
 		return fmt.Errorf("%w: CREATE TABLE ... SELECT requires binlog_format=ROW", ErrDDL)

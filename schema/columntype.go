@@ -173,7 +173,7 @@ func (f *applier) decodeLabels(c *Column, indexes []int) error {
 			err = errMembers
 		}
 		label = string([]rune(label))
-		if other, taken := decoded[label]; err != nil || taken && other != raw {
+		if other, taken := decoded[label]; err != nil || (taken && other != raw) {
 			return fmt.Errorf("%w: a hexadecimal label is not distinct text in character set %s", ErrDDL, c.Charset)
 		}
 		c.Members[i], decoded[label] = label, raw

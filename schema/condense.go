@@ -106,7 +106,8 @@ func (c *condenser) hashShape(item []token) uint64 {
 				t, i = token{}, i+n-1
 			}
 		}
-		if _ = c.hash.WriteByte(byte(t.kind)); !t.isLiteral() { // a hash never fails
+		_ = c.hash.WriteByte(byte(t.kind))
+		if !t.isLiteral() { // a hash never fails
 			_, _ = c.hash.WriteString(t.text)
 		}
 	}

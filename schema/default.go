@@ -61,7 +61,7 @@ func (d *Default) readLiteral(tokens []token) int {
 // nowLen returns the number of tokens in a leading CURRENT_TIMESTAMP or a synonym, or 0 if
 // there is none.
 func nowLen(tokens []token) int {
-	if len(tokens) == 0 || !tokens[0].isAny("CURRENT_TIMESTAMP", "LOCALTIME", "LOCALTIMESTAMP") && !startsWith(tokens, "NOW", "(") {
+	if len(tokens) == 0 || (!tokens[0].isAny("CURRENT_TIMESTAMP", "LOCALTIME", "LOCALTIMESTAMP") && !startsWith(tokens, "NOW", "(")) {
 		return 0
 	}
 	return 1 + parenLen(tokens[1:])
@@ -106,7 +106,7 @@ func caseLen(tokens []token) int {
 
 // needsOperand reports whether an expression cannot end with t.
 func needsOperand(t token) bool {
-	return t.kind == tokenOp && !t.isAny(")", "}") ||
+	return (t.kind == tokenOp && !t.isAny(")", "}")) ||
 		t.isAny("CASE", "WHEN", "THEN", "ELSE", "AND", "OR", "XOR", "NOT", "DIV", "MOD", "LIKE", "BETWEEN", "REGEXP", "RLIKE", "INTERVAL", "BINARY")
 }
 

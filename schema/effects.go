@@ -47,7 +47,7 @@ func EffectsOf(d DDL, flavor Flavor) Effects {
 	if k != changesRows && !temporary {
 		tokens := head.allTokens()
 		e := ddlEffects(k, tokens, d.Database)
-		e.ThreadSpecific = k == createTable && startsWith(tokens, "CREATE", "OR", "REPLACE") ||
+		e.ThreadSpecific = (k == createTable && startsWith(tokens, "CREATE", "OR", "REPLACE")) ||
 			containsAny(tokens, "CONNECTION_ID")
 		return e
 	}
@@ -174,7 +174,7 @@ func KeepsColumns(d DDL, flavor Flavor) bool {
 	if k != alterTable && k != createIndex && k != dropIndex {
 		return false
 	}
-	if slices.ContainsFunc(tokens, func(t token) bool { return t.isName() && equalFold(t.text, "PRIMARY") || t.is("VERSIONING") }) {
+	if slices.ContainsFunc(tokens, func(t token) bool { return (t.isName() && equalFold(t.text, "PRIMARY")) || t.is("VERSIONING") }) {
 		return false
 	}
 	if k != alterTable {

@@ -90,7 +90,7 @@ func afterWith(tokens []token, names map[string]bool, e *Effects) []token {
 		switch t := tokens[i]; {
 		case t.is("("): // a column list or a subquery
 			end := min(i+closingParen(tokens[i:]), len(tokens))
-			e.Calls = e.Calls || tokens[i-1].is("AS") && mayCallStoredFunction(tokens[i:end])
+			e.Calls = e.Calls || (tokens[i-1].is("AS") && mayCallStoredFunction(tokens[i:end]))
 			i = end
 		case t.is("AS"):
 			names[strings.ToLower(name)] = true
@@ -133,7 +133,7 @@ func tableReferences(tokens []token, database string, cteNames map[string]bool) 
 			return tables
 		case t.isAny(",", "JOIN", "STRAIGHT_JOIN"):
 			expected = true
-		case t.is("(") && (!expected || i+1 < len(tokens) && tokens[i+1].isAny("SELECT", "WITH", "VALUES", "TABLE")):
+		case t.is("(") && (!expected || (i+1 < len(tokens) && tokens[i+1].isAny("SELECT", "WITH", "VALUES", "TABLE"))):
 			i += closingParen(tokens[i:]) // skip a condition, a name list or a subquery
 			expected = false
 		case expected && !t.isAny("(", ")", "LATERAL"):
@@ -169,7 +169,7 @@ func mayCallStoredFunction(tokens []token) bool {
 		if !tokens[i].is("(") || !tokens[i-1].isName() {
 			continue
 		}
-		if tokens[i-1].kind == tokenName || i > 1 && tokens[i-2].is(".") || !isBuiltin(tokens[i-1].text) {
+		if tokens[i-1].kind == tokenName || (i > 1 && tokens[i-2].is(".")) || !isBuiltin(tokens[i-1].text) {
 			return true
 		}
 	}

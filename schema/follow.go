@@ -154,7 +154,7 @@ func (t *Tracker) checkTemporary(d DDL, k statementKind, tokens []token) error {
 
 // checkAmbiguous returns an error if a literal depends on an sql_mode that MariaDB does not log.
 func (t *Tracker) checkAmbiguous(d DDL, k statementKind, tokens []token) error {
-	if t.flavor != FlavorMariaDB || k != createTable && k != alterTable {
+	if t.flavor != FlavorMariaDB || (k != createTable && k != alterTable) {
 		return nil
 	}
 	// The server parses the statement in the session's mode, but logs that of SET STATEMENT.

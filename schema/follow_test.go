@@ -40,7 +40,7 @@ func TestFollow_NotUnderstood(t *testing.T) {
 				t.Errorf("%s: %s", stmt, why)
 			}
 		}
-		if !errors.Is(err, want) || strings.Join(got, " ") != lost || err != nil && len(tr.Tables()) != before {
+		if !errors.Is(err, want) || strings.Join(got, " ") != lost || (err != nil && len(tr.Tables()) != before) {
 			t.Errorf("%s: lost %q, %v", stmt, got, err)
 		}
 	}
@@ -99,7 +99,7 @@ func TestFollow_UnknownIsStored(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := restored.Resolve(&schema.TableMap{ID: inD("a"), Columns: []schema.WireColumn{{Type: schema.WireLong, Nullable: true}}})
-		if !errors.Is(err, want) || want != nil && !strings.Contains(err.Error(), "ALTER TABLE d.a") {
+		if !errors.Is(err, want) || (want != nil && !strings.Contains(err.Error(), "ALTER TABLE d.a")) {
 			t.Errorf("version %d: %v", v, err)
 		}
 	}
@@ -294,7 +294,7 @@ func TestSQL_IsReadBack(t *testing.T) {
 					continue
 				}
 				for _, c := range changes {
-					if c.Kind != schema.Created && c.Kind != schema.Altered || hasImplicit(c.Table) {
+					if (c.Kind != schema.Created && c.Kind != schema.Altered) || hasImplicit(c.Table) {
 						continue
 					}
 					compared++

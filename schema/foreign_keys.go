@@ -113,7 +113,7 @@ func CascadingOperations(d DDL, flavor Flavor) (deletes, updates bool) {
 	for i, t := range tokens {
 		replaces := t.is("REPLACE") && !startsWith(tokens[i+1:], "(")
 		deletes = deletes || replaces || t.is("DELETE")
-		updates = updates || replaces || t.is("UPDATE") && (i == 0 || !tokens[i-1].is("FOR"))
+		updates = updates || replaces || (t.is("UPDATE") && (i == 0 || !tokens[i-1].is("FOR")))
 	}
 	return deletes, updates
 }

@@ -16,7 +16,7 @@ func (t *Table) Hidden(m *TableMap) int {
 		return 0
 	}
 	for i := len(t.Columns); i < len(m.Columns); i++ {
-		if m.Columns[i].Type != WireLongLong || m.Meta != nil && !isHidden(m.Meta, i) {
+		if m.Columns[i].Type != WireLongLong || (m.Meta != nil && !isHidden(m.Meta, i)) {
 			return 0
 		}
 	}

@@ -23,7 +23,7 @@ func (t *Table) addDeclaredIndexes(src *rewritten, before *Table) error {
 	all := &Table{Indexes: slices.Concat(t.Indexes, periods)}
 	inline := slices.Repeat([]bool{false}, len(all.Indexes))
 	for i, k := range src.keys {
-		if k.ifNotExists && (before != nil && before.findIndex(k.effectiveName()) >= 0 || slices.ContainsFunc(src.keys[:i], k.isDuplicateOf)) {
+		if k.ifNotExists && ((before != nil && before.findIndex(k.effectiveName()) >= 0) || slices.ContainsFunc(src.keys[:i], k.isDuplicateOf)) {
 			continue
 		}
 		if k.period != "" {

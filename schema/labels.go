@@ -84,10 +84,10 @@ func (t *Table) LabelsDamagedBy(d DDL, flavor Flavor, before *Table) (columns []
 			old = &before.Columns[before.Column(c.Name)]
 		}
 		kept := slices.Equal(old.Members, c.Members)
-		if len(c.Members) == 0 || kept && old.Charset == c.Charset {
+		if len(c.Members) == 0 || (kept && old.Charset == c.Charset) {
 			continue
 		}
-		if !c.storesLabels(d.Literals) || kept && !c.readsLabelsOf(old) && convertsCharset(d, flavor) {
+		if !c.storesLabels(d.Literals) || (kept && !c.readsLabelsOf(old) && convertsCharset(d, flavor)) {
 			columns = append(columns, c.Name)
 		}
 	}
@@ -118,7 +118,7 @@ func (c *Column) readsLabelsOf(old *Column) bool {
 	if slices.Contains(wide, c.Charset) || slices.Contains(wide, old.Charset) {
 		return false
 	}
-	return isASCII(strings.Join(c.Members, "")) || strings.HasPrefix(c.Charset, "utf8") && strings.HasPrefix(old.Charset, "utf8")
+	return isASCII(strings.Join(c.Members, "")) || (strings.HasPrefix(c.Charset, "utf8") && strings.HasPrefix(old.Charset, "utf8"))
 }
 
 // asciiPrefix returns s up to its first byte outside ASCII.

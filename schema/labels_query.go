@@ -45,7 +45,7 @@ func (t *Table) MayHideLabels(flavor Flavor) bool {
 }
 
 func (c *Column) mayHideLabels(flavor Flavor) bool {
-	return slices.ContainsFunc(c.Members, hasUnprintedRune) || len(c.Members) > 0 && flavor == FlavorMySQL && strings.HasPrefix(c.Charset, "utf8")
+	return slices.ContainsFunc(c.Members, hasUnprintedRune) || (len(c.Members) > 0 && flavor == FlavorMySQL && strings.HasPrefix(c.Charset, "utf8"))
 }
 
 func hasUnprintedRune(label string) bool {
@@ -85,7 +85,7 @@ func (c *Column) hasOtherLabels(ctx context.Context, q Querier, id ID, fromRows 
 		}
 		stored, _ := hex.DecodeString(row[1].String) // the result of HEX is well-formed
 		label, other := strings.TrimRight(c.Members[n-1], " "), strings.TrimRight(string(stored), " ")
-		if !row[1].Valid || !utf8.Valid(stored) || hasUnprintedRune(label) && label != other {
+		if !row[1].Valid || !utf8.Valid(stored) || (hasUnprintedRune(label) && label != other) {
 			return true, nil
 		}
 	}
@@ -153,7 +153,8 @@ func (c *Column) setLabels(rows [][]string) {
 		if n < 1 || n > len(labels) || err != nil || !utf8.Valid(label) || c.printedLabel(string(label)) != c.printedLabel(c.Members[n-1]) {
 			return
 		}
-		if found[n-1] = true; strings.Contains(labels[n-1], "?") {
+		found[n-1] = true
+		if strings.Contains(labels[n-1], "?") {
 			labels[n-1] = string(label)
 		}
 	}

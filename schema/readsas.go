@@ -164,7 +164,7 @@ func (c *Column) ConvertsUnchanged(next *Column) bool {
 	case next.Unsigned && !c.Unsigned, c.Charset != next.Charset && next.Charset != "utf8mb4":
 		return false
 	case isInteger(a.Type) && isInteger(b.Type):
-		return b.Type > a.Type || b.Type == a.Type && c.Unsigned == next.Unsigned
+		return b.Type > a.Type || (b.Type == a.Type && c.Unsigned == next.Unsigned)
 	case c.Type == TypeEnum && next.stringCapacity() > 0:
 		return !slices.ContainsFunc(c.Members, func(label string) bool { return int64(len(label)) > next.stringCapacity() })
 	case c.stringCapacity() > 0 && next.stringCapacity() > 0 && next.Type != TypeChar && next.Type != TypeBinary: // these types pad

@@ -16,7 +16,7 @@ func (t *Tracker) hasContextualCollations() bool {
 // PrintedCharset returns a character set's name as the server's SHOW CREATE TABLE prints it.
 // Older servers print utf8mb3 as utf8.
 func (t *Tracker) PrintedCharset(name string) string {
-	if name == "utf8mb3" && (t.flavor == FlavorMariaDB && t.serverOlderThan(10, 6, 1) || t.flavor != FlavorMariaDB && t.serverOlderThan(8, 0, 28)) {
+	if name == "utf8mb3" && ((t.flavor == FlavorMariaDB && t.serverOlderThan(10, 6, 1)) || (t.flavor != FlavorMariaDB && t.serverOlderThan(8, 0, 28))) {
 		return "utf8"
 	}
 	return name

@@ -118,7 +118,7 @@ func elementAt[T any](s []T, i int) T {
 func (t Type) hasSign() bool { return t >= TypeBool && t <= TypeDecimal }
 
 func (c *Column) checkCollation(id uint64) error {
-	if id == 0 || !c.Type.isCharacter() && !c.Type.isBinary() && c.Type != TypeJSON {
+	if id == 0 || (!c.Type.isCharacter() && !c.Type.isBinary() && c.Type != TypeJSON) {
 		return nil
 	}
 	charset, ok := CollationCharset(id)
@@ -161,7 +161,7 @@ func (c *Column) checkMembers(labels []string, printed bool) error {
 		if printed {
 			label = c.printedLabel(label)
 		}
-		sameBytes := utf8 || isASCII(want) && charsetWidth(c.Charset) < 2
+		sameBytes := utf8 || (isASCII(want) && charsetWidth(c.Charset) < 2)
 		if sameBytes && strings.TrimRight(label, " ") != want {
 			return fmt.Errorf("ENUM or SET label %d differs between the binlog and the definition", i+1)
 		}

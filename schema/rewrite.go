@@ -137,7 +137,7 @@ func (r *rewriter) writeName(tokens []token) []token {
 // writeWord writes a word or number. It adds no space if the token directly follows an
 // operator, as in @a or -1.
 func (r *rewriter) writeWord(t token) {
-	if s := r.out.String(); t.gap || s != "" && sqlscan.IsWordByte(s[len(s)-1]) {
+	if s := r.out.String(); t.gap || (s != "" && sqlscan.IsWordByte(s[len(s)-1])) {
 		r.out.WriteByte(' ')
 	}
 	r.out.WriteString(t.text)
@@ -180,7 +180,7 @@ func (r *rewritten) lookupNote(s string) (*columnNote, bool) {
 func cutItem(tokens []token) (item, rest []token) {
 	depth := 0
 	for i, t := range tokens {
-		if depth += depthDelta(t); depth < 0 || depth == 0 && t.is(",") {
+		if depth += depthDelta(t); depth < 0 || (depth == 0 && t.is(",")) {
 			return tokens[:i], tokens[i:]
 		}
 	}

@@ -32,5 +32,5 @@ func isDatabaseName(tokens []token) bool {
 		return false
 	}
 	var c charsetClause
-	return (c.read(tokens) == 0 || tokens[0].is("CHARSET")) && (len(tokens) == 1 || !tokens[1].is("=") && tokens[1].kind != tokenString)
+	return (c.read(tokens) == 0 || tokens[0].is("CHARSET")) && (len(tokens) == 1 || (!tokens[1].is("=") && tokens[1].kind != tokenString))
 }

@@ -38,7 +38,7 @@ func isKey(tokens []token) bool {
 		return false
 	case tokens[0].is("VECTOR"), tokens[0].is("CLUSTERING"):
 		return tokens[1].isAny("INDEX", "KEY", "(") || startsWith(tokens[1:], "IF", "NOT", "EXISTS") ||
-			len(tokens) > 2 && tokens[2].is("(") && typeNames[oracleType(strings.ToUpper(tokens[1].text), true)] == TypeUnknown
+			(len(tokens) > 2 && tokens[2].is("(") && typeNames[oracleType(strings.ToUpper(tokens[1].text), true)] == TypeUnknown)
 	}
 	return tokens[0].isAny("CONSTRAINT", "PRIMARY", "UNIQUE", "INDEX", "KEY", "FULLTEXT", "SPATIAL", "FOREIGN", "CHECK")
 }

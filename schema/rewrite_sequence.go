@@ -53,7 +53,7 @@ func sequenceItems(valueType string) []token {
 func (r *rewriter) sequenceOption(tokens []token) int {
 	n := valueLen(tokens[1:])
 	value := tokens[n]
-	if n == 0 || value.kind != tokenNumber && !value.is("DEFAULT") {
+	if n == 0 || (value.kind != tokenNumber && !value.is("DEFAULT")) {
 		return 0
 	}
 	whole, _, _ := strings.Cut(value.text, ".")

@@ -198,7 +198,7 @@ func valueLen(tokens []token) int {
 	if startsWith(value, "+") {
 		value = value[1:]
 	}
-	if len(value) == 0 || value[0].kind == tokenOp && parenLen(value) == 0 {
+	if len(value) == 0 || (value[0].kind == tokenOp && parenLen(value) == 0) {
 		return 0
 	}
 	return len(tokens) - len(value) + max(parenLen(value), 1)

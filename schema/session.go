@@ -234,7 +234,7 @@ func checkSingleStatement(tokens []token) error {
 	wrapsDML, depth := tokens[0].isAny("WITH", "EXPLAIN", "ANALYZE", "DESCRIBE", "DESC", "LOAD"), 0
 	for i, t := range tokens {
 		depth += depthDelta(t)
-		if i >= start && !tokens[i-1].isAny(".", "@", "ON") && (t.is(";") || startsDDL(tokens[i:]) || !wrapsDML && startsDML(tokens[i:])) {
+		if i >= start && !tokens[i-1].isAny(".", "@", "ON") && (t.is(";") || startsDDL(tokens[i:]) || (!wrapsDML && startsDML(tokens[i:]))) {
 			return errRunOn
 		}
 	}
@@ -248,17 +248,17 @@ func checkSingleStatement(tokens []token) error {
 func startsDDL(tokens []token) bool {
 	switch object, rest := cutObjectType(tokens); {
 	case object.isAny("INDEX", "KEY"):
-		return tokens[0].is("CREATE") || len(rest) > 1 && rest[1].is("ON")
+		return tokens[0].is("CREATE") || (len(rest) > 1 && rest[1].is("ON"))
 	case object.isAny("TABLE", "DATABASE", "SCHEMA"), startsWith(tokens, "DROP", "TABLES"):
 		return len(rest) > 0 && rest[0].isName() && !isTemporary(tokens)
 	case tokens[0].is("TRUNCATE"):
 		n := 1 + nameLen(tokens[1:])
-		return startsWith(tokens[1:], "TABLE") || n > 1 && typeNames[strings.ToUpper(tokens[1].text)] == TypeUnknown && (n == len(tokens) || tokens[n].is(";"))
+		return startsWith(tokens[1:], "TABLE") || (n > 1 && typeNames[strings.ToUpper(tokens[1].text)] == TypeUnknown && (n == len(tokens) || tokens[n].is(";")))
 	}
 	return tokens[0].is("RENAME") && classifyRename(tokens[1:]) == renameTable
 }
 
 func startsDML(tokens []token) bool {
 	return startsWith(tokens, "INSERT", "INTO") || startsWith(tokens, "REPLACE", "INTO") || startsWith(tokens, "DELETE", "FROM") ||
-		tokens[0].is("UPDATE") && startsWith(tokens[1+nameLen(tokens[1:]):], "SET")
+		(tokens[0].is("UPDATE") && startsWith(tokens[1+nameLen(tokens[1:]):], "SET"))
 }

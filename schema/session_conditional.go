@@ -45,7 +45,7 @@ func (r programRunner) runSteps(steps []step) bool {
 				return r.yield(out, err)
 			}
 		}
-		if s.branches != nil && !r.choose(s.branches) || s.branches == nil && !inner.runStatement(s.text) {
+		if (s.branches != nil && !r.choose(s.branches)) || (s.branches == nil && !inner.runStatement(s.text)) {
 			return false
 		}
 	}

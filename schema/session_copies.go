@@ -95,7 +95,7 @@ func (s *Session) resolveTables(node ast.ResultSetNode) queryTables {
 func (tables queryTables) findColumns(alias, name string) (columns []ColumnRef) {
 	for _, t := range tables {
 		for i, c := range t.table.Columns {
-			if (alias == "" || equalFold(alias, t.alias)) && (equalFold(name, c.Name) || name == "" && !c.Invisible && !c.Implicit) {
+			if (alias == "" || equalFold(alias, t.alias)) && (equalFold(name, c.Name) || (name == "" && !c.Invisible && !c.Implicit)) {
 				columns = append(columns, ColumnRef{t.table.ID, i})
 			}
 		}

@@ -76,7 +76,7 @@ func (s *Session) runDDL(d DDL, k statementKind, tokens []token, out *Outcome) e
 func checkReserved(k statementKind, tokens []token) error {
 	subject, renames := subjectIndex(tokens), k == renameTable || k == alterTable
 	for i := subject; i < len(tokens) && (k.changesNamedTables() || k == truncateTable); i++ {
-		isName := i == subject || renames && tokens[i-1].is("TO") && (k == renameTable || tokens[i-2].is("RENAME"))
+		isName := i == subject || (renames && tokens[i-1].is("TO") && (k == renameTable || tokens[i-2].is("RENAME")))
 		if t := tokens[i]; isName && nameLen(tokens[i:]) == 1 && !t.isAny(lateReserved...) &&
 			slices.ContainsFunc(parser.Keywords, func(w parser.KeywordsType) bool { return w.Reserved && t.is(w.Word) }) {
 			return fmt.Errorf("%w: %s is a reserved word; quote it", ErrDDL, t.text)
@@ -113,7 +113,7 @@ func checkClauses(tokens []token) error {
 		}
 		for i := 1; i < len(clause); i++ {
 			modifies := clause[i].is("MODIFY") && (clause[i-1].is(")") || startsWith(clause[i+1:], "COLUMN"))
-			if modifies || clause[i].isAny("ADD", "DROP", "CHANGE", "RENAME") && !clause[i-1].is(".") && !startsWith(clause[i:], "DROP", "DEFAULT") {
+			if modifies || (clause[i].isAny("ADD", "DROP", "CHANGE", "RENAME") && !clause[i-1].is(".") && !startsWith(clause[i:], "DROP", "DEFAULT")) {
 				return fmt.Errorf("missing comma before %s", clause[i].text)
 			}
 		}
@@ -279,7 +279,8 @@ func (a strictApplier) checkAlter(n *ast.AlterTableStmt) error {
 			target = a.resolveName(spec.NewTable)
 		}
 	}
-	if a.out.RenamedColumns = renamed; a.lookupEntry(id) == nil {
+	a.out.RenamedColumns = renamed
+	if a.lookupEntry(id) == nil {
 		a.tables[id], a.out.Unknown = nil, []ID{target}
 	}
 	if target == id {

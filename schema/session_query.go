@@ -154,7 +154,8 @@ func mergeColumns(declared [][]token, selected []Column, flavor Flavor) (items [
 		case c.Type == TypeBool:
 			c.TypeText, c.Length = "TINYINT", 1
 		case c.Type == TypeBit && flavor != FlavorMariaDB: // MySQL resets the default and the comment
-			if c.Comment, c.Default = "", (Default{Kind: DefaultNull}); !c.Nullable {
+			c.Comment, c.Default = "", (Default{Kind: DefaultNull})
+			if !c.Nullable {
 				c.Default = Default{Kind: DefaultLiteral, Text: "b'0'"}
 			}
 		case c.AutoIncrement:

@@ -38,7 +38,8 @@ func (s *Session) findPrepared(name token) []string {
 }
 
 func (t texts) set(name string, values []string) {
-	if delete(t, name); len(values) == 0 {
+	delete(t, name)
+	if len(values) == 0 {
 		return
 	}
 	if len(t) >= maxTexts {
@@ -145,7 +146,8 @@ func (s *Session) assignSelected(tokens []token, into int) {
 	assigned := texts{}
 	for i, item := range splitItems(cutAt(tokens[into+1:], "FROM")) {
 		name, _ := leadingVariable(item)
-		if assigned[name] = nil; i < len(selected) && tokens[0].is("SELECT") {
+		assigned[name] = nil
+		if i < len(selected) && tokens[0].is("SELECT") {
 			assigned[name] = s.evaluateText(selected[i])
 		}
 		if !oneRow { // without a row, the variable keeps its value

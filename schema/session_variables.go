@@ -22,7 +22,7 @@ const (
 
 func (t *Tracker) defaultVariables() map[string]string {
 	v := map[string]string{modeVariable: "", logBinVariable: "1", formatVariable: "ROW", imageVariable: "FULL", foreignKeysVariable: "1", timestampsVariable: "1"}
-	if t.serverOlderThan(8, 0, 2) || t.flavor == FlavorMariaDB && t.serverOlderThan(10, 10, 0) {
+	if t.serverOlderThan(8, 0, 2) || (t.flavor == FlavorMariaDB && t.serverOlderThan(10, 10, 0)) {
 		v[timestampsVariable] = "0"
 	}
 	return v
@@ -79,7 +79,7 @@ func (s *Session) setVariables(tokens []token) error {
 			global, item = !item[0].isAny("SESSION", "LOCAL"), item[1:] // a scope also applies to the later assignments
 		}
 		at := indexKeywords(item, "=")
-		if at < 1 || global && !item[0].is("@") {
+		if at < 1 || (global && !item[0].is("@")) {
 			continue
 		}
 		name := strings.TrimSuffix(variableName(item[:at]), ":")
@@ -106,7 +106,8 @@ func (s *Session) setVariables(tokens []token) error {
 func splitItems(tokens []token) (items [][]token) {
 	for {
 		item, rest := cutItem(tokens)
-		if items = append(items, item); len(rest) == 0 {
+		items = append(items, item)
+		if len(rest) == 0 {
 			return items
 		}
 		tokens = rest[1:]
@@ -134,7 +135,8 @@ func (s *Session) evaluate(tokens []token) (value string, known bool) {
 		return tokens[0].text, true
 	case tokens[0].is("@"):
 		name, global := strings.CutPrefix(variableName(tokens), "global.")
-		if value, known = s.variables[name]; global {
+		value, known = s.variables[name]
+		if global {
 			value, known = s.tracker.defaultVariables()[name]
 		}
 		return value, known
@@ -189,7 +191,7 @@ func (t *Tracker) disableNewerComments(statement string, mode uint64) string {
 		if opener, digits := sqlscan.Versioned(l.rest); len(digits) >= 5 {
 			v, _ := strconv.Atoi(digits[:min(len(digits), 6)])
 			onlyMySQL := opener == "/*!" && v >= 50700 && v <= 99999
-			if v == 99999 || v == 999999 || onlyMySQL && t.flavor == FlavorMariaDB || t.serverOlderThan(v/10000, v/100%100, v%100) {
+			if v == 99999 || v == 999999 || (onlyMySQL && t.flavor == FlavorMariaDB) || t.serverOlderThan(v/10000, v/100%100, v%100) {
 				text[len(text)-len(l.rest)+len("/*")] = ' '
 				_, l.rest, _ = strings.Cut(l.rest, "*/")
 				continue

@@ -88,7 +88,7 @@ func (t *Tracker) Define(id ID, statement string) (*Table, error) {
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%w %s: %w", ErrDefinition, id, err)
-	case len(changes) != 1 || changes[0].Kind != Created && changes[0].Kind != SequenceChanged:
+	case len(changes) != 1 || (changes[0].Kind != Created && changes[0].Kind != SequenceChanged):
 		return nil, fmt.Errorf("%w %s: the statement does not create a table", ErrDefinition, id)
 	case changes[0].ID != t.normalizeID(id):
 		return nil, fmt.Errorf("%w %s: the statement defines %s instead", ErrDefinition, id, changes[0].ID)

@@ -198,7 +198,7 @@ func (l *lexer) execPrefixLen() int {
 		return 0
 	case digits < 5: // they belong to the statement
 		return n
-	case digits == 5, l.flavor == FlavorMySQL && (digits > 6 || after != "" && after[0] > ' '):
+	case digits == 5, l.flavor == FlavorMySQL && (digits > 6 || (after != "" && after[0] > ' ')):
 		return n + 5 // MySQL reads a sixth digit only before white space
 	}
 	return n + 6

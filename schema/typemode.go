@@ -29,7 +29,7 @@ func (r *rewriter) standardType(tokens []token) (name string, before int) {
 	if name == "SQL_TSI_YEAR" {
 		name = "YEAR"
 	}
-	if name == "DATE" && oracle || name == "TIMESTAMP" && maxDB && !oracle {
+	if (name == "DATE" && oracle) || (name == "TIMESTAMP" && maxDB && !oracle) {
 		return "DATETIME", before
 	}
 	if r.oracle {

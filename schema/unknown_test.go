@@ -83,7 +83,7 @@ func TestLastRenamed_SurvivesRestore(t *testing.T) {
 	}
 	for name, column := range map[string]string{"a": "x", "b": "", "c": "", "d": "y"} {
 		for _, tr := range []*schema.Tracker{tracker, restored} {
-			if got := tr.LastRenamed(inD(name)); (got == nil) != (column == "") || got != nil && got.Columns[0].Name != column {
+			if got := tr.LastRenamed(inD(name)); (got == nil) != (column == "") || (got != nil && got.Columns[0].Name != column) {
 				t.Errorf("%s: got %v, want a table with column %q", name, got, column)
 			}
 		}

@@ -123,7 +123,7 @@ func RestrictsRows(d DDL, flavor Flavor) bool {
 	return slices.ContainsFunc(splitItems(tokens), func(item []token) bool {
 		for i, t := range item {
 			rest := item[i+1:]
-			if t.is("CHECK") && parenLen(rest) > 0 || i > 0 && t.is("ENFORCED") && !item[i-1].is("NOT") {
+			if (t.is("CHECK") && parenLen(rest) > 0) || (i > 0 && t.is("ENFORCED") && !item[i-1].is("NOT")) {
 				return true
 			}
 			if !t.isAny("UNIQUE", "PRIMARY") {

@@ -76,7 +76,8 @@ func (t *Tracker) rebuildTables(d DDL) []Change {
 			continue
 		}
 		after := before.clone()
-		if after.moveImplicitLast(); !slices.EqualFunc(before.Columns, after.Columns, func(a, b Column) bool { return a.Name == b.Name }) {
+		after.moveImplicitLast()
+		if !slices.EqualFunc(before.Columns, after.Columns, func(a, b Column) bool { return a.Name == b.Name }) {
 			f.putVersion(Altered, after, ID{})
 		}
 	}

@@ -90,14 +90,14 @@ func (t *Table) RejectsRowsOf(o *Table) bool {
 
 // hasOwnWireType reports whether the binlog uses the type's code for no other type.
 func (t Type) hasOwnWireType() bool {
-	return t >= TypeTinyInt && t <= TypeBigInt || t >= TypeDecimal && t <= TypeTimestamp || t == TypeEnum || t == TypeSet
+	return (t >= TypeTinyInt && t <= TypeBigInt) || (t >= TypeDecimal && t <= TypeTimestamp) || t == TypeEnum || t == TypeSet
 }
 
 // matchesTime reports whether the binlog column w has c's temporal type and fractional-second
 // precision. The type codes from before MySQL 5.6 and MariaDB 10.1 carry no precision, so for
 // those only the type is compared.
 func (c *Column) matchesTime(w WireColumn, old, current uint8) bool {
-	return w.Type == current && int(w.Meta) == max(c.Scale, 0) || w.Type == old
+	return (w.Type == current && int(w.Meta) == max(c.Scale, 0)) || w.Type == old
 }
 
 // matchesNumber reports whether the binlog column w has the type and size of c, a
@@ -179,7 +179,7 @@ const maxMariaDBVarchar = 65532
 // which is not in the binlog. The lengths of both are accepted, because they decode
 // identically.
 func (c *Column) matchesMaxBytes(size int) bool {
-	return size == c.maxBytes() || c.Charset == "utf8mb3" && size*charsetWidth("utf8mb3") == c.maxBytes()*charsetWidth("utf8mb4")
+	return size == c.maxBytes() || (c.Charset == "utf8mb3" && size*charsetWidth("utf8mb3") == c.maxBytes()*charsetWidth("utf8mb4"))
 }
 
 // maxBytes returns the maximum size of a string column in bytes.
@@ -195,7 +195,7 @@ func (c *Column) maxBytes() int {
 }
 
 func isBlob(w WireColumn) bool {
-	return w.Type >= WireTinyBlob && w.Type <= WireBlob || w.Type == WireBlobCompressed
+	return (w.Type >= WireTinyBlob && w.Type <= WireBlob) || w.Type == WireBlobCompressed
 }
 
 func enumBytes(members int) int {

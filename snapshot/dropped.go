@@ -149,7 +149,7 @@ func (c *classifier) classifyUpdate(before, after []event.Value) (_ changeEffect
 	mayChange := (complete || c.hasCustomKey()) && c.mayChangeRecord(before, after)
 	newKey := c.keys.differ(before, after)
 	switch was, is := c.was, c.is; {
-	case is != nil && (newKey || was != nil && was.Key != is.Key || mayChange && (was == nil || was.Topic != is.Topic)):
+	case is != nil && (newKey || (was != nil && was.Key != is.Key) || (mayChange && (was == nil || was.Topic != is.Topic))):
 		return moved, nil
 	case hasTopic(c.records, is), is == nil && len(c.records) > 0:
 		return written, nil
@@ -226,7 +226,8 @@ func (h ChangeFilter) RestFor(ctx context.Context, session func(context.Context)
 	}
 	keys, _ := newKeyCodec(r.Table)
 	for _, rows := range rest {
-		if out = append(out, rows); rows.Op != event.Create {
+		out = append(out, rows)
+		if rows.Op != event.Create {
 			continue
 		}
 		c := classifier{Output: o, rows: rows, keys: keys, marker: event.IncrementalRead}

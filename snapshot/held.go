@@ -131,7 +131,8 @@ func (s *rowFilter) fullAfterImage(c rowChange) []event.Value {
 	}
 	row := make([]event.Value, len(c.after))
 	for i, v := range c.after {
-		if row[i] = v; v.Kind == event.Absent {
+		row[i] = v
+		if v.Kind == event.Absent {
 			row[i] = c.before[i]
 		}
 	}

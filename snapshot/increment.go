@@ -154,7 +154,7 @@ func (i *ChunkReader) Chunk(ctx context.Context, s Session, after, to Key, rows,
 		c.usage.Bytes += len(packet)
 		// Returning an error would close the connection, so read and discard the remaining
 		// rows.
-		if c.full = c.full || len(c.packets) > 0 && c.size+len(packet) > bytes; !c.full && c.err == nil {
+		if c.full = c.full || (len(c.packets) > 0 && c.size+len(packet) > bytes); !c.full && c.err == nil {
 			c.err = c.addRow(packet, values, &spare)
 		}
 		return nil

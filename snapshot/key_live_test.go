@@ -122,7 +122,8 @@ func (kt *keyTable) walk(t *testing.T, after, to Key) (out []Key) {
 	limit := kt.random.IntN(60) + 1
 	for {
 		chunk := kt.read(t, after, to, fmt.Sprint(" LIMIT ", limit))
-		if out = append(out, chunk...); len(chunk) < limit {
+		out = append(out, chunk...)
+		if len(chunk) < limit {
 			return out
 		}
 		after = chunk[limit-1]
@@ -146,7 +147,7 @@ func eachOf(t *testing.T, cases []keyCase, rows int, test func(t *testing.T, kt 
 			// Another release of a family has a part of the cases, unless time does not count.
 			again := (version == mysqltest.MySQL80 || version == mysqltest.MariaDB118) && !daemontest.Everything()
 			for i, c := range cases {
-				if c.only != "" && c.only != s.Flavor || again && i%4 != 0 {
+				if (c.only != "" && c.only != s.Flavor) || (again && i%4 != 0) {
 					continue
 				}
 				t.Run(c.name, func(t *testing.T) {

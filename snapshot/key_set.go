@@ -144,7 +144,7 @@ func (s *KeySet) addKey(values []event.Value) error {
 	for n := range values {
 		def := &s.table.Columns[s.columns[n]]
 		var ok bool
-		if key[n], ok = s.formatLiteral(n, &values[n]); !ok || key[n] != invalidLiteral && !isValidKeyValue(def, &values[n]) {
+		if key[n], ok = s.formatLiteral(n, &values[n]); !ok || (key[n] != invalidLiteral && !isValidKeyValue(def, &values[n])) {
 			return fmt.Errorf("%w: table %s: a value does not fit column %s", ErrInvalidKey, s.table.ID, def.Name)
 		}
 	}

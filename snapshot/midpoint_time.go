@@ -50,7 +50,8 @@ func (f timeLayout) toNumber(literal string) *big.Int {
 	for i, word := range strings.FieldsFunc(text, func(r rune) bool { return r < '0' || r > '9' }) {
 		x, _ := strconv.ParseInt(word, 10, 64)
 		field := f.fields[i]
-		if x = max(x-field.first, 0); field.count > 0 {
+		x = max(x-field.first, 0)
+		if field.count > 0 {
 			x = min(x, field.count-1)
 		}
 		n = n*max(field.count, 1) + x

@@ -59,7 +59,7 @@ func (m *MovedRows) addChange(c *classifier, before, after []event.Value) error 
 		return err
 	}
 	removed, err := m.removeRow(c.keys, before)
-	if (effect == moved || effect == vacated && removed) && !c.isComplete(after) {
+	if (effect == moved || (effect == vacated && removed)) && !c.isComplete(after) {
 		m.lost = errPartial
 		return err
 	}

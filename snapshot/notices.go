@@ -88,7 +88,8 @@ func (r *Reader) notifyTableStarted(id schema.ID) {
 
 func (r *Reader) notifyTableCompleted(id schema.ID, rows int64) {
 	data := r.completionData(id)
-	if data[event.RowsScanned] = strconv.FormatInt(rows, 10); r.cfg.Missing[id] {
+	data[event.RowsScanned] = strconv.FormatInt(rows, 10)
+	if r.cfg.Missing[id] {
 		data[event.ScanStatus] = "UNKNOWN_SCHEMA"
 	}
 	r.notify(event.ScanCompleted, data)

@@ -158,7 +158,7 @@ func told(t *testing.T, item event.Item) (words []string) {
 
 // without leaves out the commits, and what is told of parts unless they are wanted.
 func without(items []string, parts bool) string {
-	out := func(s string) bool { return s == "|" || !parts && strings.HasPrefix(s, "part-") }
+	out := func(s string) bool { return s == "|" || (!parts && strings.HasPrefix(s, "part-")) }
 	return strings.Join(slices.DeleteFunc(slices.Clone(items), out), " ")
 }
 

@@ -151,7 +151,7 @@ func (r *Reader) emitBatch(b *batch, last event.Snapshot) {
 //
 // Source: RelationalSnapshotChangeEventSource.setSnapshotMarker.
 func singleRowMarker(first, last event.Snapshot) event.Snapshot {
-	if last == event.AnyRow || first == event.FirstRow && last != event.LastRow {
+	if last == event.AnyRow || (first == event.FirstRow && last != event.LastRow) {
 		return first
 	}
 	return last

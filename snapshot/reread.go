@@ -32,7 +32,7 @@ func (i *ChunkReader) ReadKeyed(ctx context.Context, s Session, maxRows, maxByte
 	k := &KeyedRows{lookup: i, packets: make([][]byte, len(i.keys.keys))}
 	values, spare, rows, size := make([]event.Value, len(i.table.Columns)), []byte(nil), 0, 0
 	err = i.stream(ctx, s, query, func(packet []byte) error {
-		if rows, size = rows+1, size+len(packet); rows > maxRows || rows > 1 && size > maxBytes {
+		if rows, size = rows+1, size+len(packet); rows > maxRows || (rows > 1 && size > maxBytes) {
 			return ErrTooManyRows
 		}
 		if err := i.decoder.decodeRowAs(packet, &spare, values, true); err != nil {

@@ -12,8 +12,8 @@ import (
 func SameOrder(a, b *schema.Table) bool {
 	return slices.EqualFunc(a.Key, b.Key, func(i, j int) bool {
 		c, o := &a.Columns[i], &b.Columns[j]
-		sameColumn := a.Column(o.Name) == i || i == j && a.Column(o.Name) < 0 && b.Column(c.Name) < 0 // the same name, or renamed at the same position
-		sameType := c.Type == o.Type || isInteger(c.Type) && isInteger(o.Type)
+		sameColumn := a.Column(o.Name) == i || (i == j && a.Column(o.Name) < 0 && b.Column(c.Name) < 0) // the same name, or renamed at the same position
+		sameType := c.Type == o.Type || (isInteger(c.Type) && isInteger(o.Type))
 		return sameColumn && sameType && c.Charset == o.Charset && c.Collation == o.Collation && slices.Equal(c.Members, o.Members)
 	})
 }

@@ -122,7 +122,8 @@ func (w *scheduler) prepareTables(cfg Config) error {
 		if err := t.compileDecoder(&cfg); err != nil {
 			return err
 		}
-		if t.keys, t.keyed = newKeyCodec(src.Table); cfg.MySQL56 {
+		t.keys, t.keyed = newKeyCodec(src.Table)
+		if cfg.MySQL56 {
 			t.keys = t.keys.forMySQL56()
 		}
 		t.restoreParts(left[src.Table.ID])
@@ -143,7 +144,8 @@ func (t *table) endsChangeTopics(next *table) bool {
 }
 
 func (t *table) markLast() {
-	if t.last = true; t.group != nil {
+	t.last = true
+	if t.group != nil {
 		for _, other := range t.group.tables {
 			other.last = true
 		}
@@ -200,7 +202,7 @@ func (w *scheduler) claimPart(ctx context.Context, plan func(context.Context, *t
 			if err := w.runPlanner(g.tables, func() error { return prefetch(ctx, g) }); err != nil {
 				return nil, err
 			}
-		case w.started && !w.released || w.tables[0].planning, w.changeParts > 0 && w.tables[0].Outputs.ContractsOnly():
+		case (w.started && !w.released) || w.tables[0].planning, w.changeParts > 0 && w.tables[0].Outputs.ContractsOnly():
 			w.changed.Wait()
 		case w.tables[0].create == "":
 			t := w.tables[0]
@@ -285,5 +287,5 @@ func (w *scheduler) releaseWorkers() {
 func (w *scheduler) hasLaterTables(t *table) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return !t.last && (len(w.tables) > 0 && !t.endsChangeTopics(w.tables[0]) || w.workers == 1)
+	return !t.last && ((len(w.tables) > 0 && !t.endsChangeTopics(w.tables[0])) || w.workers == 1)
 }

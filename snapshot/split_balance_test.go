@@ -90,7 +90,8 @@ func TestSplit_Balances(t *testing.T) {
 			}
 			for _, size := range sizes {
 				share := float64(size*n) / float64(len(kt.ordered))
-				if worst = max(worst, share); share > unbalanced {
+				worst = max(worst, share)
+				if share > unbalanced {
 					t.Errorf("%d parts: %v", n, sizes)
 					break
 				}

@@ -77,7 +77,7 @@ func (c Count) Left() time.Duration {
 // correctedEstimate returns the expected total number of rows. The server's estimate can be off
 // by half, so c.Rows replaces it once reading is complete or c.Rows is higher.
 func (c Count) correctedEstimate() int64 {
-	if c.Complete || c.Expected > 0 && c.Rows > c.Expected {
+	if c.Complete || (c.Expected > 0 && c.Rows > c.Expected) {
 		return c.Rows
 	}
 	return c.Expected
@@ -105,7 +105,8 @@ func newStatusTracker(cfg Config) *statusTracker {
 	for i := range s.Of {
 		ts := &s.Of[i]
 		g.index[ts.ID] = i
-		if ts.Complete = ts.Complete || !cfg.Missing[ts.ID]; ts.Ended.IsZero() {
+		ts.Complete = ts.Complete || !cfg.Missing[ts.ID]
+		if ts.Ended.IsZero() {
 			ts.Ended = now
 		}
 	}
@@ -143,7 +144,8 @@ func (g *statusTracker) addTables(cfg Config) {
 			g.status.Of = append(g.status.Of, ts)
 			continue
 		}
-		if previous := g.status.Of[i]; read[id] {
+		previous := g.status.Of[i]
+		if read[id] {
 			ts.Began, ts.Rows, ts.Bytes = previous.Began, previous.Rows, previous.Bytes
 		}
 		g.status.Of[i] = ts

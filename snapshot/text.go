@@ -75,7 +75,7 @@ func (d *decoder) forOutputs(t *schema.Table, outputs *Outputs) *decoder {
 func (d *decoder) withUnrounded(t *schema.Table) *decoder {
 	next := &decoder{columns: d.columns, scratch: sync.Pool{New: d.scratch.New}}
 	for i, c := range d.columns {
-		if def := &t.Columns[i]; def.Type == schema.TypeFloat || def.Type == schema.TypeReal || def.Type == schema.TypeDouble && def.Scale >= 0 {
+		if def := &t.Columns[i]; def.Type == schema.TypeFloat || def.Type == schema.TypeReal || (def.Type == schema.TypeDouble && def.Scale >= 0) {
 			c.makeExact(def)
 			next.unrounded = append(next.unrounded, unroundedColumn{c, i})
 		}
@@ -158,8 +158,10 @@ func (d *decoder) documentColumns() (indexes []int) {
 func (d *decoder) checkDocuments(packet []byte, indexes []int) error {
 	for i := 0; len(indexes) > 0; i++ {
 		field, rest, err := cutField(packet)
-		if packet = rest; i == indexes[0] {
-			if indexes = indexes[1:]; field != nil && len(field) == 0 {
+		packet = rest
+		if i == indexes[0] {
+			indexes = indexes[1:]
+			if field != nil && len(field) == 0 {
 				err = d.columns[i].emptyErr
 			}
 		}
@@ -178,7 +180,8 @@ func cutField(packet []byte) (field, rest []byte, err error) {
 		return nil, nil, errPacketShort
 	}
 	n := uint64(packet[0])
-	switch rest = packet[1:]; {
+	rest = packet[1:]
+	switch {
 	case n == fieldNull:
 		return nil, rest, nil
 	case n > fieldNull:

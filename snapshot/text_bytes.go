@@ -76,7 +76,7 @@ func decodeUUID(_ *textColumn, text []byte, scratch *[]byte, v *event.Value) err
 	start := len(*scratch)
 	for _, part := range [5][2]int{{0, 8}, {9, 13}, {14, 18}, {19, 23}, {24, length}} {
 		var err error
-		if *scratch, err = hex.AppendDecode(*scratch, text[part[0]:part[1]]); err != nil || part[1] < length && text[part[1]] != '-' {
+		if *scratch, err = hex.AppendDecode(*scratch, text[part[0]:part[1]]); err != nil || (part[1] < length && text[part[1]] != '-') {
 			return errUUID // the hex error would reveal a byte of the value
 		}
 	}

@@ -149,7 +149,8 @@ func sameCharacters(t *testing.T, what string, got event.Value, want string) {
 	first, others := -1, 0
 	for i := range min(len(a), len(b)) {
 		if a[i] != b[i] {
-			if others++; first < 0 {
+			others++
+			if first < 0 {
 				first = i
 			}
 		}

@@ -70,7 +70,7 @@ func parseUint(text []byte) (n uint64, ok bool) {
 	const last = math.MaxUint64 / 10
 	for _, b := range text {
 		digit := uint64(b - '0')
-		if digit > 9 || n >= last && (n > last || digit > math.MaxUint64%10) {
+		if digit > 9 || (n >= last && (n > last || digit > math.MaxUint64%10)) {
 			return 0, false
 		}
 		n = n*10 + digit
@@ -95,7 +95,7 @@ func (c *textColumn) compileFloat(def *schema.Column) {
 func withFloats(t *schema.Table, exact []int) []int {
 	exact = slices.Clone(exact)
 	for i := range t.Columns {
-		if c := &t.Columns[i]; (c.Type == schema.TypeFloat || c.Type == schema.TypeReal && c.Scale < 0) && !slices.Contains(exact, i) {
+		if c := &t.Columns[i]; (c.Type == schema.TypeFloat || (c.Type == schema.TypeReal && c.Scale < 0)) && !slices.Contains(exact, i) {
 			exact = append(exact, i)
 		}
 	}

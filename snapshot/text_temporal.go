@@ -57,7 +57,7 @@ const yearZero = 1900 // YEAR is stored as a one-byte offset from this year; 0 m
 
 func decodeYear(_ *textColumn, text []byte, _ *[]byte, v *event.Value) error {
 	n, ok := parseUint(text)
-	if !ok || len(text) != len("2006") || n != 0 && (n <= yearZero || n > yearZero+255) {
+	if !ok || len(text) != len("2006") || (n != 0 && (n <= yearZero || n > yearZero+255)) {
 		return errTemporal
 	}
 	*v = event.Value{Kind: event.Year, Num: n}

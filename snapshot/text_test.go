@@ -164,7 +164,7 @@ func TestText_Refused(t *testing.T) {
 			got := make([]event.Value, 1)
 			var scratch []byte
 			err := d.decodeRow(packet(text), &scratch, got)
-			if !errors.Is(err, event.ErrDamaged) || text != "" && strings.Contains(err.Error(), text) {
+			if !errors.Is(err, event.ErrDamaged) || (text != "" && strings.Contains(err.Error(), text)) {
 				t.Errorf("%q of type %d: %+v, %v", text, c.Type, got[0], err)
 			}
 		}

@@ -74,7 +74,7 @@ func (c *partScanner) unsettledUsage() throttle.Usage {
 // so paceKeyless stops reading the result whenever the grant is used up, which blocks the server.
 func (c *partScanner) paceKeyless(ctx context.Context) (err error) {
 	cfg, used := &c.reader.cfg, c.unsettledUsage()
-	if cfg.isAtomic(false) || used.Rows < c.grant.Rows && used.Bytes < c.grant.Bytes+batchBytes {
+	if cfg.isAtomic(false) || (used.Rows < c.grant.Rows && used.Bytes < c.grant.Bytes+batchBytes) {
 		return nil
 	}
 	c.reader.throttling.used.Store(true)

@@ -31,7 +31,8 @@ func (i *ChunkReader) WithDefinition(create string) *ChunkReader {
 	next.usesDefaults, next.order.parts = true, withAnySettings(i.order.parts)
 	next.decoder = &decoder{columns: slices.Clone(d.columns), unrounded: d.unrounded, scratch: sync.Pool{New: d.scratch.New}}
 	for n := range d.columns {
-		if c := &next.decoder.columns[n]; i.table.Columns[n].Type == schema.TypeTimestamp {
+		c := &next.decoder.columns[n]
+		if i.table.Columns[n].Type == schema.TypeTimestamp {
 			// A local time can be ambiguous. The result is the text that a session in UTC receives.
 			c.expression = fmt.Sprintf("IF(UNIX_TIMESTAMP(%[1]s) > 0, CONCAT(CAST(TIMESTAMP'1970-01-01 00:00:00' + INTERVAL UNIX_TIMESTAMP(%[1]s) SECOND AS DATETIME(%[2]d))), CONCAT(%[1]s))", c.expression, c.fsp)
 		}
@@ -159,7 +160,8 @@ func parsePlainSelect(query string, t *schema.Table) (omitted []int, ok bool) {
 	if m == nil || combinesRows.MatchString(query) {
 		return nil, false
 	}
-	if ok = strings.ReplaceAll(m[3], "`", "") == t.ID.String(); m[2] != "" {
+	ok = strings.ReplaceAll(m[3], "`", "") == t.ID.String()
+	if m[2] != "" {
 		omitted, ok = parsePlainSelect(m[2], t)
 	}
 	for _, item := range nullItem.FindAllStringSubmatch(m[1], -1) {

@@ -22,7 +22,7 @@ func TestParsePlainSelect(t *testing.T) {
 		"SELECT `a`, `b`, NULL AS `c` FROM (SELECT a, c AS b FROM d.t) AS `t`":    nil,
 		"SELECT * FROM (SELECT a FROM d.t WHERE a) x, (SELECT 0 b, 0 c) AS t":     nil,
 	} {
-		if got, ok := parsePlainSelect(query, table); ok != (want != nil) || ok && !slices.Equal(got, want) {
+		if got, ok := parsePlainSelect(query, table); ok != (want != nil) || (ok && !slices.Equal(got, want)) {
 			t.Errorf("%s: got %v, %t", query, got, ok)
 		}
 	}

@@ -114,7 +114,8 @@ func (w *Window) addRows(r *event.Rows) (err error) {
 		case err != nil:
 			return err
 		}
-		if t.Merge(added); o.Name != "" {
+		t.Merge(added)
+		if o.Name != "" {
 			ensureTouched(&t.outputs, o.Name).Merge(added)
 		}
 	}
@@ -163,7 +164,7 @@ func (w *Window) addChange(t *ChangedKeys, c *classifier, before, after []event.
 		t.addRecords(c, effect)
 	}
 	switch {
-	case initial && (effect == vacated || effect == moved && !c.keys.differ(before, after)):
+	case initial && (effect == vacated || (effect == moved && !c.keys.differ(before, after))):
 		return nil // the snapshot row precedes every streamed record
 	case initial && effect == moved && c.InitialViews == 1:
 		effect = contested // one view contains the row under exactly one of its keys
@@ -224,7 +225,7 @@ func rowImages(op event.Op, before, after []event.Value) [][]event.Value {
 // if they could not all be recorded.
 func (w *Window) Of(id schema.ID) (*ChangedKeys, error) {
 	t := w.tables[id]
-	if t != nil && (t.unknown || len(t.outputs) > 1 && t.size > maxKeptBytes) {
+	if t != nil && (t.unknown || (len(t.outputs) > 1 && t.size > maxKeptBytes)) {
 		return nil, fmt.Errorf("%w: rows of %s changed while the snapshot's transaction was starting", ErrWindow, id)
 	}
 	return t, nil
@@ -251,7 +252,8 @@ func (t *ChangedKeys) add(key string, effect changeEffect) {
 	case effect == moved, effect == vacated:
 		effect = written
 	}
-	if t.keys[key] = effect; len(t.keys) > maxTouched {
+	t.keys[key] = effect
+	if len(t.keys) > maxTouched {
 		t.markKeysUnknown()
 	}
 }
@@ -262,7 +264,7 @@ func (t *ChangedKeys) addRecords(c *classifier, effect changeEffect) {
 	for i := range c.records {
 		t.add(c.records[i].mapKey(), written)
 	}
-	if effect != moved && effect != vacated || c.was != nil && c.is != nil && *c.was == *c.is {
+	if (effect != moved && effect != vacated) || (c.was != nil && c.is != nil && *c.was == *c.is) {
 		return
 	}
 	if c.was != nil && c.InitialViews > 1 {

@@ -46,7 +46,7 @@ func TestWindow_Bounded(t *testing.T) {
 			all = all.Merge(one.Touched(table.ID))
 		}
 		touched, err := w.Of(table.ID)
-		if errors.Is(err, ErrWindow) != vague || !vague && touched.Size() != int(from) {
+		if errors.Is(err, ErrWindow) != vague || (!vague && touched.Size() != int(from)) {
 			t.Errorf("%s: %v", name, err)
 		}
 		for _, touched := range []*ChangedKeys{w.Touched(table.ID), all} {
@@ -113,7 +113,7 @@ func TestWindow_Partial(t *testing.T) {
 		if err := errors.Join(w.Add(&event.Rows{Table: table, Op: op, Partial: true, Reader: changed(c)}), w.Add(event.Commit{})); err != nil {
 			t.Fatal(err)
 		}
-		if touched, err := w.Of(table.ID); errors.Is(err, ErrWindow) != vague || !vague && touched.Size() != 1 {
+		if touched, err := w.Of(table.ID); errors.Is(err, ErrWindow) != vague || (!vague && touched.Size() != 1) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}

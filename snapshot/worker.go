@@ -177,7 +177,7 @@ func (a *viewAge) elapsed() time.Duration {
 }
 
 func (w *worker) viewExpired() bool {
-	if s := &w.reader.throttling; s.wouldRestart.Load() || s.used.Load() && !s.advanced.Load() {
+	if s := &w.reader.throttling; s.wouldRestart.Load() || (s.used.Load() && !s.advanced.Load()) {
 		return false
 	}
 	limit := w.reader.cfg.Renew
@@ -241,7 +241,8 @@ func (c *partScanner) reserveQuery(ctx context.Context) (err error) {
 	if c.grant, err = c.awaitThrottle(ctx, c.limit, c.unsettledUsage()); err != nil {
 		return err
 	}
-	if c.limit = c.grant.Rows; !c.part.table.keyed {
+	c.limit = c.grant.Rows
+	if !c.part.table.keyed {
 		c.limit = 0
 	}
 	c.limit, err = c.reader.readAhead.reserveRows(ctx, c.limit)

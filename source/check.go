@@ -41,7 +41,8 @@ func Review(info ServerInfo, cfg Config) (passed []string, found []event.Finding
 		{c.checkRecommended, "row images are complete, and binlog retention is sufficient"},
 	} {
 		before := len(c.found)
-		if step.check(); len(c.found) == before {
+		step.check()
+		if len(c.found) == before {
 			passed = append(passed, step.success)
 		}
 	}

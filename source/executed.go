@@ -70,7 +70,7 @@ func CheckNeed(ctx context.Context, s Querier, info ServerInfo, need position.Ne
 	}
 	v, err = decide(ctx, s, info, need, scope)
 	// A transaction reaches the binlog before gtid_executed, by seconds if it waits for a semisynchronous replica.
-	for waits := 0; info.Flavor != event.MariaDB && !v.Missing.Empty() && (waits == 0 || v.Committing && waits < maxCommitWaits); waits++ {
+	for waits := 0; info.Flavor != event.MariaDB && !v.Missing.Empty() && (waits == 0 || (v.Committing && waits < maxCommitWaits)); waits++ {
 		if _, err := s.Query(ctx, fmt.Sprintf("SELECT WAIT_FOR_EXECUTED_GTID_SET('%s', 3)", v.Missing)); err != nil {
 			return v, err
 		}

@@ -46,7 +46,7 @@ func (g Grants) HasOn(privilege string, id schema.ID) bool {
 func (g Grants) hasInScope(scope, privilege string) bool {
 	p := g.byScope[scope]
 	return p[privilege] || p["ALL PRIVILEGES"] || p["ALL"] ||
-		privilege == replicationClient && (p["BINLOG MONITOR"] || p["SUPER"])
+		(privilege == replicationClient && (p["BINLOG MONITOR"] || p["SUPER"]))
 }
 
 // grantLine matches a privilege grant in the output of SHOW GRANTS. Role and proxy grants have

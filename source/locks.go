@@ -60,7 +60,8 @@ func (w *LockWatch) Describe() string {
 func (w *LockWatch) setWait(s *Server, wait lockWait) {
 	w.mu.Lock()
 	previous := w.waits[s]
-	if delete(w.waits, s); wait != (lockWait{}) {
+	delete(w.waits, s)
+	if wait != (lockWait{}) {
 		if w.waits == nil {
 			w.waits = map[*Server]lockWait{}
 		}
@@ -95,7 +96,8 @@ func (s *Server) watchLocks(ctx context.Context) (stop func()) {
 		}
 	})
 	return func() {
-		if cancel(); !timer.Stop() {
+		cancel()
+		if !timer.Stop() {
 			<-done
 		}
 	}

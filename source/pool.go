@@ -94,7 +94,7 @@ func (s Servers) Ask(ctx context.Context, statements ...string) ([][]sql.NullStr
 
 func (s *Server) askSkippingMissing(ctx context.Context, statements []string) ([][]sql.NullString, error) {
 	rows, err := s.askRetryingDeadlock(ctx, statements...)
-	if !IsNoSuchTable(err) && !isDamagedTable(err) || !strings.HasPrefix(statements[0], schema.ShowCreate) {
+	if (!IsNoSuchTable(err) && !isDamagedTable(err)) || !strings.HasPrefix(statements[0], schema.ShowCreate) {
 		return rows, err
 	}
 	for _, statement := range statements {

@@ -17,7 +17,7 @@ const selectRDS = "SELECT name, value FROM mysql.rds_configuration"
 type uncallable struct{ answers }
 
 func (u uncallable) Query(ctx context.Context, query string) ([][]sql.NullString, error) {
-	if strings.HasPrefix(query, "CALL") || strings.Contains(query, "rds_configuration") && u.answers[selectRDS] == nil {
+	if strings.HasPrefix(query, "CALL") || (strings.Contains(query, "rds_configuration") && u.answers[selectRDS] == nil) {
 		return refusing{}.Query(ctx, query)
 	}
 	return u.answers.Query(ctx, query)

@@ -71,7 +71,7 @@ func InspectReplication(ctx context.Context, s Querier, i *ServerInfo) error {
 		return nil
 	}
 	for _, row := range rows {
-		i.Replicates = i.Replicates || len(row) > column && isRunning(row[column].String)
+		i.Replicates = i.Replicates || (len(row) > column && isRunning(row[column].String))
 	}
 	return err
 }

@@ -96,7 +96,7 @@ func TestTLS_Modes(t *testing.T) {
 			t.Fatal(err)
 		}
 		err = shake(t, c, a.path(server+".pem"))
-		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want) || !isTLSError(err)) {
+		if (want == "" && err != nil) || (want != "" && (err == nil || !strings.Contains(err.Error(), want) || !isTLSError(err))) {
 			t.Errorf("mode %d with %s: %v, want %q", mode, server, err, want)
 		}
 	}
@@ -148,7 +148,7 @@ func TestTLS_Files(t *testing.T) {
 		t.Helper()
 		files.Mode = TLSVerifyFull
 		_, err := files.clientConfig("h")
-		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
+		if (want == "" && err != nil) || (want != "" && (err == nil || !strings.Contains(err.Error(), want))) {
 			t.Errorf("%+v: %v, want %q", files, err, want)
 		}
 	}

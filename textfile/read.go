@@ -70,7 +70,7 @@ func (r *pipeReader) Read(p []byte) (int, error) {
 	for {
 		n, err := r.file.Read(p)
 		r.needsWriter = r.needsWriter && n == 0
-		if retry := r.needsWriter && errors.Is(err, io.EOF) || errors.Is(err, syscall.EAGAIN); !retry {
+		if retry := (r.needsWriter && errors.Is(err, io.EOF)) || errors.Is(err, syscall.EAGAIN); !retry {
 			return n, err
 		}
 		if time.Now().After(r.deadline) {

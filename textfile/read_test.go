@@ -23,7 +23,7 @@ func TestRead_SizeLimits(t *testing.T) {
 				t.Fatal(err)
 			}
 			data, err := read(path)
-			if size == limit && (err != nil || int64(len(data)) != size) || size > limit && !errors.Is(err, ErrLimit) {
+			if (size == limit && (err != nil || int64(len(data)) != size)) || (size > limit && !errors.Is(err, ErrLimit)) {
 				t.Errorf("limit %d, file of %d: read %d bytes, error %v", limit, size, len(data), err)
 			}
 		}

@@ -153,7 +153,8 @@ func (s *yamlStructure) addToken(t *token.Token) {
 		if top := s.stack.top(); top.mapping && !top.keyed { // a key without a value, as in {a, b}
 			s.entries, s.values = s.entries+1, s.values-1
 		}
-		if s.stack.top().keyed = false; depth > 1 {
+		s.stack.top().keyed = false
+		if depth > 1 {
 			s.stack.addEntry(0)
 		}
 	case token.SequenceEntryType, token.MappingKeyType:
@@ -170,7 +171,8 @@ func (s *yamlStructure) addToken(t *token.Token) {
 		s.keyLength += len(t.Value)
 		return
 	}
-	if s.node = nil; len(s.stack) > depth {
+	s.node = nil
+	if len(s.stack) > depth {
 		s.values++
 	}
 }
@@ -178,7 +180,8 @@ func (s *yamlStructure) addToken(t *token.Token) {
 // addKey handles the colon after a mapping key. The key was counted as a value when it was
 // read, so addKey corrects the counts.
 func (s *yamlStructure) addKey(colon *token.Token) {
-	if s.entries++; s.node != nil {
+	s.entries++
+	if s.node != nil {
 		s.values--
 	}
 	if s.stack.top().flow {
@@ -243,7 +246,8 @@ func (c *aliasCounter) Visit(node ast.Node) ast.Visitor {
 	case *ast.AliasNode:
 		size := c.anchors[n.Value.GetToken().Value]
 		c.total.add(size)
-		switch c.aliased.add(size); {
+		c.aliased.add(size)
+		switch {
 		case c.aliased.nodes > maxAliasNodes:
 			c.err = errYAMLLimit(n.GetToken(), maxAliasNodes, "nodes that aliases expand to")
 		case c.aliased.bytes > maxAliasBytes:

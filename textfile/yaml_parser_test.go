@@ -45,7 +45,7 @@ func TestYAMLParser_Limits(t *testing.T) {
 		{"size", repeat("a", 4<<20+1), "4 MiB"},
 	} {
 		_, err := new(YAMLParser).Parse(c.text, 0)
-		if c.want == "" && err != nil || c.want != "" && (!errors.Is(err, ErrLimit) || !strings.Contains(err.Error(), c.want)) {
+		if (c.want == "" && err != nil) || (c.want != "" && (!errors.Is(err, ErrLimit) || !strings.Contains(err.Error(), c.want))) {
 			t.Errorf("%s: error %.200v, want %q", c.name, err, c.want)
 		}
 	}

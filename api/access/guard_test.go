@@ -55,7 +55,8 @@ func TestGuard_Roles(t *testing.T) {
 			t.Errorf("%s, where only those look who are known: %d, want %d", who, code, want[3])
 		}
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", http.NoBody)
-		if with(r); open.Name(r) != name {
+		with(r)
+		if open.Name(r) != name {
 			t.Errorf("%s is %q", who, open.Name(r))
 		}
 	}

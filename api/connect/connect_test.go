@@ -148,7 +148,7 @@ func TestOffsets_OfDebezium(t *testing.T) {
 		t.Helper()
 		m.moved = nil
 		code, text := m.sends(t, true, "PATCH /connectors/shop/offsets", `{"offsets":[{"partition":{"server":"shop"},"offset":`+offset+`}]}`)
-		if want == "" && (code != 400 || len(m.moved) > 0) || want != "" && (code != 200 || !slices.Equal(m.moved, []connector.Target{want})) {
+		if (want == "" && (code != 400 || len(m.moved) > 0)) || (want != "" && (code != 200 || !slices.Equal(m.moved, []connector.Target{want}))) {
 			t.Errorf("%s: %d %s, moved to %v", offset, code, text, m.moved)
 		}
 	}
@@ -181,7 +181,7 @@ func FuzzBodies(f *testing.F) {
 		m.all["shop"], m.target["shop"] = Settings{Config: property.Map{"topic.prefix": "shop"}, Revision: 1}, offsets.Stopped
 		line := lines[uint(i)%uint(len(lines))]
 		code, text := m.sends(t, true, line, body)
-		if code >= 500 || code >= 400 && strings.Contains(text, "s3cret") {
+		if code >= 500 || (code >= 400 && strings.Contains(text, "s3cret")) {
 			t.Errorf("%s %s: %d %s", line, body, code, text)
 		}
 	})

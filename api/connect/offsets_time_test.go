@@ -19,7 +19,7 @@ func TestParseOffsets_Time(t *testing.T) {
 		`{"ts_sec": 1798106400}`:                             "must contain either",
 	} {
 		to, err := parseOffsets([]byte(`[{"partition": {"server": "p"}, "offset": `+offset+`}]`), "p")
-		if err == nil && (string(to) != want || !to.IsTime()) || err != nil && !strings.Contains(err.Error(), want) {
+		if (err == nil && (string(to) != want || !to.IsTime())) || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: got %q, %v; want %s", offset, to, err, want)
 		}
 	}

@@ -63,7 +63,7 @@ func (c rest) listPlugins(r *http.Request) (reply, error) {
 	only := r.URL.Query().Get("connectorsOnly")
 	all := []description{}
 	for _, p := range property.Plugins() {
-		if only != "" && !strings.EqualFold(only, "true") || p.Kind == "source" {
+		if (only != "" && !strings.EqualFold(only, "true")) || p.Kind == "source" {
 			all = append(all, description{p.Class, p.Kind, versionOf(p.Class)})
 		}
 	}
@@ -160,7 +160,7 @@ func (c rest) validateConfig(r *http.Request) (reply, error) {
 	}
 	requested, class := r.PathValue("plugin"), p.set["connector.class"]
 	fullName, _ := connectorClass(requested)
-	if own, known := connectorClass(class); class != "" && (fullName == "" || known && own != fullName || !known) && requested != class {
+	if own, known := connectorClass(class); class != "" && (fullName == "" || (known && own != fullName) || !known) && requested != class {
 		return reply{}, badRequest("Included connector type %s does not match request type %s", class, requested)
 	}
 	if err := checkClass(p.set); err != nil {
@@ -228,7 +228,7 @@ func shownValue(config property.Map, d property.Described) *string {
 	if !set {
 		value = d.Default
 	}
-	if !property.OfConnect(d.Name) || value == "" && !set {
+	if !property.OfConnect(d.Name) || (value == "" && !set) {
 		return nil
 	}
 	return &value

@@ -160,7 +160,7 @@ func acceptsJSON(accept []string) bool {
 	}
 	for one := range strings.SplitSeq(all, ",") {
 		kind, params, err := mime.ParseMediaType(one)
-		if err != nil || kind != "application/json" && kind != "application/*" && kind != "*/*" {
+		if err != nil || (kind != "application/json" && kind != "application/*" && kind != "*/*") {
 			continue
 		}
 		if weight, err := strconv.ParseFloat(params["q"], 64); err != nil || weight > 0 {

@@ -47,7 +47,7 @@ type taskStatus struct {
 
 // hasTask reports whether the connector's task is running or paused.
 func (c Connector) hasTask() bool {
-	return c.Target == offsets.Running || c.Target == offsets.Paused && !c.Rested
+	return c.Target == offsets.Running || (c.Target == offsets.Paused && !c.Rested)
 }
 
 // statusOf converts a connector's state to Kafka Connect's model, in which a connector stays

@@ -123,7 +123,7 @@ func (c charset) multibyteWidth(s string) int {
 	case big5:
 		first = a >= 0xa1 && a <= 0xf9 && (b < 0x80 || b >= 0xa1)
 	case sjis:
-		first, last = a >= 0x81 && a <= 0x9f || a >= 0xe0 && a <= 0xfc, 0xfc
+		first, last = (a >= 0x81 && a <= 0x9f) || (a >= 0xe0 && a <= 0xfc), 0xfc
 	case other:
 	}
 	if first && b >= 0x40 && b != 0x7f && b <= last {

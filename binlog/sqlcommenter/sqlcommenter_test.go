@@ -167,7 +167,7 @@ func FuzzValues(f *testing.F) {
 		for _, mode := range []uint64{0, modeAnsiQuotes, modeNoBackslashEscapes, modeAnsiQuotes | modeNoBackslashEscapes} {
 			for _, quote := range []string{`'`, `"`, "`"} {
 				quoted := strings.ReplaceAll(value, quote, quote+quote)
-				if mode&modeNoBackslashEscapes == 0 && (quote == `'` || quote == `"` && mode&modeAnsiQuotes == 0) {
+				if mode&modeNoBackslashEscapes == 0 && (quote == `'` || (quote == `"` && mode&modeAnsiQuotes == 0)) {
 					quoted = strings.NewReplacer(`\`, `\\`, quote, `\`+quote).Replace(value)
 				}
 				text := "UPDATE t SET c = " + quote + quoted + quote + " /*id='1'*/"

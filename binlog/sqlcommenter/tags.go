@@ -24,7 +24,7 @@ func Values(text string, s Session, names []string) (values []string, long strin
 		for _, t := range parseTags(text[c.from:c.to]) {
 			i := slices.Index(names, t.name)
 			switch {
-			case i < 0 || !isText(t.value) || len(values) > 0 && values[i] != "":
+			case i < 0 || !isText(t.value) || (len(values) > 0 && values[i] != ""):
 				continue
 			case len(t.value) > MaxValue:
 				long = t.name

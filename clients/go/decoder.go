@@ -127,7 +127,7 @@ func toEnvelope(r Record, value Row) (Row, error) {
 		return Row{"op": "d"}, nil
 	case value["op"] != nil && (isStruct("source") || isStruct("before") || isStruct("after")):
 		return value, nil
-	case value["iodebeziumop"] != nil || value["schemaId"] != nil && isStruct("payload"):
+	case value["iodebeziumop"] != nil || (value["schemaId"] != nil && isStruct("payload")):
 		return nil, r.errorf("unsupported converter: use JsonConverter or AvroConverter")
 	}
 	op := cmp.Or(asString(value["__op"]), strings.Trim(string(r.Headers["__op"]), `"`), "u")

@@ -26,7 +26,7 @@ func (d Decoder) Event(ctx context.Context, r Record) (Event, error) {
 	micros, hasTime := value["time"].(int64)
 	c.Before, c.After = asRow(value["previous"]), asRow(value["data"])
 	switch {
-	case !hasType || !hasTime || c.Source != nil || c.Before == nil && c.After == nil:
+	case !hasType || !hasTime || c.Source != nil || (c.Before == nil && c.After == nil):
 		return Event{}, r.errorf("not a contract's record in the format of JsonConverter or AvroConverter")
 	case c.After == nil:
 		c.Op = Delete

@@ -187,7 +187,7 @@ func (v *Resolver) addPart(p *partitionState, r Record) ([]byte, error) {
 	}
 	u := p.unfinished[h.id]
 	switch {
-	case u != nil && (r.Offset <= u.last || 0 < h.index && h.index < u.next.index): // redelivered, or repeated by a mirror
+	case u != nil && (r.Offset <= u.last || (0 < h.index && h.index < u.next.index)): // redelivered, or repeated by a mirror
 		return nil, nil
 	case u == nil && h.index > 0 && h.id == p.joinedID:
 		if r.Offset > p.joinedAt { // repeated by a mirror
@@ -227,7 +227,7 @@ func (v *Resolver) startValue(p *partitionState, r Record, h part) (_ *unfinishe
 	} else if err = v.checkCapacity(p, r, h.size); err == nil {
 		u.data = make([]byte, 0, h.size)
 	}
-	if err == nil || !h.isLast() && v.fits(0) && !errors.Is(err, ErrBufferFull) {
+	if err == nil || (!h.isLast() && v.fits(0) && !errors.Is(err, ErrBufferFull)) {
 		p.unfinished[h.id] = u
 		v.reserved += valueOverhead + int64(cap(u.data))
 	}

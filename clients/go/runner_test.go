@@ -40,7 +40,8 @@ func newRunner(t *testing.T, s scenario, decoder cdcd.Decoder) *runner {
 	t.Helper()
 	r := &runner{scenario: s, decoder: decoder, resolver: cdcd.NewResolver(1, nil)}
 	var err error
-	switch a := s.Server; s.Dialect {
+	a := s.Server
+	switch s.Dialect {
 	case "mysql":
 		r.dialect = cdcd.MySQL
 		r.db, err = sql.Open("mysql", fmt.Sprintf("%s:%s@tcp(%s:%d)/%s", a.User, a.Password, a.Host, a.Port, a.Database))
@@ -117,7 +118,7 @@ func (r *runner) run(ctx context.Context, s step) (any, error) {
 		return r.race(ctx, tx, s)
 	}
 	got, err := r.inTransaction(ctx, tx, s)
-	if err != nil && !s.Commit || s.Rollback {
+	if (err != nil && !s.Commit) || s.Rollback {
 		return got, err
 	}
 	return got, errors.Join(err, tx.Commit())
@@ -132,7 +133,7 @@ func (r *runner) runWithPgx(ctx context.Context, s step) (got any, err error) {
 		got, err = r.inTransaction(ctx, tx, s)
 		return err
 	})
-	if err != nil && !s.Commit || s.Rollback {
+	if (err != nil && !s.Commit) || s.Rollback {
 		return got, errors.Join(err, native.Rollback(ctx))
 	}
 	return got, errors.Join(err, native.Commit(ctx))

@@ -136,7 +136,7 @@ func TestScenarios(t *testing.T) {
 							t.Fatalf("step %d: %v (-want +got):\n%s", i, err, diff)
 						}
 					} else if err == nil || !strings.Contains(err.Error(), step.Error) || strings.Contains(err.Error(), "secret") ||
-						step.Kind != "" && !errors.Is(err, kinds[step.Kind]) {
+						(step.Kind != "" && !errors.Is(err, kinds[step.Kind])) {
 						t.Fatalf("step %d: got %v, want %s error %q", i, err, step.Kind, step.Error)
 					}
 				}

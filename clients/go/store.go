@@ -39,7 +39,7 @@ type Store struct {
 func NewStore(url string, open OpenObject) (*Store, error) {
 	base := strings.TrimRight(url, "/") + "/"
 	match := storeURL.FindStringSubmatch(base)
-	if len(match) == 0 || match[1] != "" && open == nil {
+	if len(match) == 0 || (match[1] != "" && open == nil) {
 		return nil, errors.New("invalid store: expected file:///directory, or s3://bucket/prefix and a function that opens objects")
 	}
 	return &Store{base: base, bucket: match[1], path: match[2], open: open}, nil

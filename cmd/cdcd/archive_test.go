@@ -108,7 +108,8 @@ func (f *archiveFixture) record(start event.Position, origin archive.Origin) {
 	defer cancel()
 	end := f.position()
 	w := f.archive.NewWriter(ctx, archive.WriterConfig{Number: uint64(len(f.stored)), Origin: origin, Start: start, Stored: func(h archive.Header, _ int64) {
-		if f.stored = append(f.stored, h); binlog.Reached(h.End.File, h.End.Offset, end) {
+		f.stored = append(f.stored, h)
+		if binlog.Reached(h.End.File, h.End.Offset, end) {
 			cancel()
 		}
 	}})
@@ -184,7 +185,8 @@ func testArchiveCommands(t *testing.T, server *mysqltest.Server) {
 		_, _ = rand.Read(noise)
 		server.Exec(t, fmt.Sprintf("SET timestamp = %d /*!80020 , original_commit_timestamp = %[1]d000000, binlog_transaction_compression = %d */", seconds, id%2),
 			fmt.Sprintf("INSERT INTO shop.t VALUES (%d, CONCAT(x'%x', REPEAT('a', 2000)))", id, noise))
-		switch at = append(at, f.position()); id {
+		at = append(at, f.position())
+		switch id {
 		case 2: // each change also starts a file
 			server.Exec(t, "SET GLOBAL binlog_checksum = NONE /*M! , GLOBAL log_bin_compress = ON */")
 			f.awaitCheckpoint()
@@ -280,7 +282,8 @@ func TestArchiveVerify_StoredPosition(t *testing.T) {
 	}{{at(50), true}, {at(100), false}, {at(2000), false}, {at(500, event.Branch{File: "binlog.000001", Offset: 50}), true}} {
 		_, err := store.Session(t.Context(), offsets.NoProducer, 0)
 		f.check(errors.Join(err, store.Reset(t.Context(), event.State{N: 1, Position: c.stored})))
-		if _, err := commands(t, f.config, verify); c.fails {
+		_, err = commands(t, f.config, verify)
+		if c.fails {
 			says(t, verify, fmt.Sprint(err), "binlog.000001:50", "binlog.000001:100")
 		} else {
 			f.check(err)

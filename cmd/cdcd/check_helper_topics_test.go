@@ -40,7 +40,8 @@ func TestCheckConnect_HelperTopics(t *testing.T) {
 			if _, pattern, ok := strings.Cut(f.Fix, " --delete --topic "); ok && f.Level == levelWarning {
 				re := regexp.MustCompile("^(" + strings.Trim(pattern, "'") + ")$")
 				deleted = slices.DeleteFunc(slices.Clone(topics), func(topic string) bool { return !re.MatchString(topic) })
-			} else if _, names, _ := strings.Cut(f.Text, ": "); strings.Contains(f.Text, "probably belong to helper") {
+			} else if strings.Contains(f.Text, "probably belong to helper") {
+				_, names, _ := strings.Cut(f.Text, ": ")
 				deleted = append(deleted, "("+names+")")
 			}
 		}

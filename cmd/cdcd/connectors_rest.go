@@ -94,7 +94,8 @@ func forEachConnector(cmd *cobra.Command, paths []string, asJSON bool, do func(c
 				continue
 			}
 			r.Connector, r.File, r.Notes, r.Warnings = f.Name, f.Path, slices.Concat(r.Notes, f.Warnings), listPropertyWarnings(cmd, f)
-			if results = append(results, r); !asJSON {
+			results = append(results, r)
+			if !asJSON {
 				r.print(cmd)
 			}
 		}

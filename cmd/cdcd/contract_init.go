@@ -81,7 +81,8 @@ func (f *contractInitFlags) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if cfg := &g.configs[0].Format; !cmd.Flags().Changed("decimal-strings") {
+	cfg := &g.configs[0].Format
+	if !cmd.Flags().Changed("decimal-strings") {
 		// A command and connector that release 0.3 accepts keep their output, which may be published.
 		f.decimalStrings = (hasConnector || cfg.ExactValues) && cfg.DecimalMode == format.DecimalString
 		if !f.decimalStrings && bytes.Contains(text, []byte(`type: "decimal(`)) {

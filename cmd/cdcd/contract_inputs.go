@@ -177,7 +177,8 @@ func (f *contractInputs) loadGroups(cmd *cobra.Command, connectors []*offline.Co
 		if err != nil {
 			return nil, err
 		}
-		if all.configs = append(all.configs, cfg); shared {
+		all.configs = append(all.configs, cfg)
+		if shared {
 			continue
 		}
 		g := connectorGroup{[]config.Config{cfg}, f.newTracker(cfg.Flavor)}

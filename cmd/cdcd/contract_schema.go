@@ -122,7 +122,7 @@ func (f *contractSchemaFlags) printAssumption(cmd *cobra.Command, c *offline.Con
 // loadConnector returns the selected connector, or one with the converters for --format.
 func (f *contractSchemaFlags) loadConnector(cmd *cobra.Command) (_ *offline.Connector, err error) {
 	var all []*offline.Connector
-	if f.inputs.node != "" || len(f.inputs.only) > 0 && len(f.inputs.files) == 0 {
+	if f.inputs.node != "" || (len(f.inputs.only) > 0 && len(f.inputs.files) == 0) {
 		if all, err = f.inputs.fetchConnectors(cmd.Context(), "a connector requires --connector-file"); err != nil {
 			return nil, err
 		}
@@ -154,7 +154,7 @@ func (f *contractSchemaFlags) selectContract(all []*contract.Contract) (*contrac
 	}
 	var topics []string
 	for _, c := range all {
-		if c.Topic == f.topic || f.topic == "" && len(all) == 1 {
+		if c.Topic == f.topic || (f.topic == "" && len(all) == 1) {
 			return c, nil
 		}
 		topics = append(topics, c.Topic)

@@ -48,12 +48,12 @@ func findViolations(cmd *cobra.Command) map[string]string {
 	}
 	operands, _, _ := strings.Cut(cmd.Use, "--")
 	for i, word := range regexp.MustCompile(`\w+(?:[.-]\w+)?`).FindAllString(operands, -1)[1:] {
-		if !slices.Contains(operandWords, word) || word == "CONNECTOR" && i > 0 {
+		if !slices.Contains(operandWords, word) || (word == "CONNECTOR" && i > 0) {
 			found["operands"] = "a connector is the first argument, named CONNECTOR; got " + word
 		}
 	}
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		if f.Deprecated != "" || f.Hidden && regexp.MustCompile(`--`+f.Name+`($|[^\w-])`).MatchString(cmd.Long+"\n"+cmd.UsageString()) {
+		if f.Deprecated != "" || (f.Hidden && regexp.MustCompile(`--`+f.Name+`($|[^\w-])`).MatchString(cmd.Long+"\n"+cmd.UsageString())) {
 			found["hidden"] = "--" + f.Name + " must work silently, and must not appear in the help"
 		}
 	})

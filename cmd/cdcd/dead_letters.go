@@ -39,7 +39,8 @@ func deadLettersCommand() *cobra.Command {
 				return err
 			}
 			err = finder.ReadDeadLetters(cmd.Context(), args[0], func(written time.Time, value []byte) error {
-				if count++; asJSON {
+				count++
+				if asJSON {
 					return json.NewEncoder(out).Encode(json.RawMessage(value))
 				}
 				return printLetter(out, written, value)

@@ -100,14 +100,16 @@ func (f *initFlags) complete(p prompter) (err error) {
 	f.Set = map[string]string{}
 	for _, pair := range f.set {
 		name, value, ok := strings.Cut(pair, "=")
-		if f.Set[name] = value; !ok || name == "" {
+		f.Set[name] = value
+		if !ok || name == "" {
 			return errors.New("--set must look like NAME=VALUE")
 		}
 	}
 	if err := f.completeLogin(p); err != nil {
 		return err
 	}
-	if f.Kafka = map[string]string{}; f.kafkaConfig != "" {
+	f.Kafka = map[string]string{}
+	if f.kafkaConfig != "" {
 		if f.Kafka, err = configfile.ReadProperties(f.kafkaConfig); err != nil {
 			return fmt.Errorf("--kafka-config: %w", err)
 		}

@@ -29,7 +29,8 @@ func TestFiles_ErrorsQuoteNoValue(t *testing.T) {
 	}
 	connector := func(path string) (all error) {
 		for _, c := range (configfile.Reader{All: true}).File(path) {
-			if all = errors.Join(all, c.Err, fmt.Errorf("%s %s %s", c.Name, c.Warnings, c.Repeated)); c.Err == nil {
+			all = errors.Join(all, c.Err, fmt.Errorf("%s %s %s", c.Name, c.Warnings, c.Repeated))
+			if c.Err == nil {
 				_, warnings, err := config.Worker{}.ParseConfig(c.Name, c.Config)
 				all = errors.Join(all, err, fmt.Errorf("%v", warnings))
 			}

@@ -111,7 +111,8 @@ func rootCommand() *cobra.Command {
 func addUsageToArgErrors(parent *cobra.Command) {
 	for _, cmd := range parent.Commands() {
 		addUsageToArgErrors(cmd)
-		if validate := cmd.Args; !cmd.HasSubCommands() {
+		validate := cmd.Args
+		if !cmd.HasSubCommands() {
 			cmd.Args = func(cmd *cobra.Command, args []string) error {
 				err := validate(cmd, args)
 				if _, specific := errors.AsType[usageError](err); err == nil || specific {

@@ -51,7 +51,8 @@ func explainMarks(cmd *cobra.Command, n nodeClient, name string, marks []status.
 		notes[v.Output] = verificationNotes(name, v, !waits[v.Output])
 	}
 	for i, m := range marks {
-		if lines = append(lines, markLines(marks[i:i+1], "")...); last[m.Output] == i {
+		lines = append(lines, markLines(marks[i:i+1], "")...)
+		if last[m.Output] == i {
 			lines = append(lines, notes[m.Output]...)
 		}
 	}
@@ -142,8 +143,8 @@ func (f approveFlags) run(cmd *cobra.Command, n nodeClient, name string) error {
 	var repairs []status.Approval
 	var deletes, writes int64
 	for _, v := range list.Outputs {
-		isNamed := v.Output.Contract == f.contract && (v.Output.Table.String() == f.table || !byTable && f.contract != "")
-		if v.Wait != nil && (isNamed || !byTable && !byContract) {
+		isNamed := v.Output.Contract == f.contract && (v.Output.Table.String() == f.table || (!byTable && f.contract != ""))
+		if v.Wait != nil && (isNamed || (!byTable && !byContract)) {
 			printf("%s: %s\n  %s\n", v.Output.String(), v.Wait.Reason, humanize.RepairEffect(v.Wait))
 			repairs, deletes, writes = append(repairs, v.Wait.Approve(v.Output)), deletes+v.Wait.Deletes, writes+v.Wait.Writes
 		}

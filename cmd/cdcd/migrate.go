@@ -58,7 +58,8 @@ func migrateCommand() *cobra.Command {
 				report.text = cmd.ErrOrStderr()
 			}
 			m.Report = report.add
-			if err = m.Run(cmd.Context(), names); f.asJSON {
+			err = m.Run(cmd.Context(), names)
+			if f.asJSON {
 				err = errors.Join(err, printJSON(cmd.OutOrStdout(), report.connectors))
 			}
 			return markInterrupted(cmd.Context(), err)

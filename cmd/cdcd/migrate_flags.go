@@ -67,7 +67,7 @@ func (f *migrateFlags) parse(m *migrate.Migration) (err error) {
 // newConnectClient returns a client for Kafka Connect, and its URL without credentials.
 func (f *migrateFlags) newConnectClient() (n nodeClient, publicURL string, err error) {
 	u, err := url.Parse(strings.TrimRight(f.from+f.to, "/"))
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery+u.Fragment != "" {
+	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.User != nil || u.RawQuery+u.Fragment != "" {
 		return n, "", errors.New("the URL of Kafka Connect must look like http://host:port or https://host; pass credentials with --connect-auth")
 	}
 	publicURL = u.String()
@@ -111,7 +111,7 @@ func (f *migrateFlags) reverseCommand(flags *pflag.FlagSet, publicURL string) fu
 	line += message.ShellQuote(publicURL)
 	for _, name := range []string{"config", "node", "ca", "token", "connect-auth", "connect-ca", "connect-cert"} {
 		value := flags.Lookup(name).Value.String()
-		if (name == "token" || name == "connect-auth") && !referenceOnly.MatchString(value) || name == "node" && strings.Contains(value, "@") {
+		if ((name == "token" || name == "connect-auth") && !referenceOnly.MatchString(value)) || (name == "node" && strings.Contains(value, "@")) {
 			value = "..."
 		}
 		if flags.Changed(name) {

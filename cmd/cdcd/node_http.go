@@ -118,7 +118,7 @@ func certificateHost(path string) (string, error) {
 // nodeURL validates the value of --node.
 func nodeURL(text string) (string, error) {
 	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.RawQuery != "" || strings.Contains(u.Path, "@") {
+	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.RawQuery != "" || strings.Contains(u.Path, "@") {
 		return "", errors.New("--node must look like http://host:port or https://host") // the error of url.Parse could contain a password
 	}
 	return strings.TrimSuffix(u.String(), "/"), nil

@@ -49,7 +49,8 @@ type opener func(ctx context.Context, config, connector string, log *zap.Logger)
 
 // withState passes the connector's state to do. It calls open unless the flags select HTTP.
 func (f *stateFlags) withState(cmd *cobra.Command, open opener, do func(stateAccess) error) error {
-	if node := f.control.node; f.control.local == nil {
+	node := f.control.node
+	if f.control.local == nil {
 		node.noTimeout = true
 		return markInterrupted(cmd.Context(), do(remoteState{node, connectorPath(f.connector)}))
 	}

@@ -131,7 +131,7 @@ func layOutIn(rows []progressRow, columns, detail int) (lines []string, fits boo
 		}
 		lines = append(lines, truncateLine(strings.TrimRight(line+alignCells(r.cells(detail), widths), " "), columns))
 	}
-	return lines, bar >= minBarWidth || detail == 3 && names+total <= columns
+	return lines, bar >= minBarWidth || (detail == 3 && names+total <= columns)
 }
 
 func (r progressRow) renderBar(columns int) string {

@@ -166,7 +166,8 @@ func (f *snapshotFlags) buildSignal(id string, tables []string) signal.Message {
 	for _, name := range tables {
 		patterns = append(patterns, literalPattern(name))
 		filter := f.where
-		if database, table, _ := strings.Cut(name, "."); f.blocking {
+		database, table, _ := strings.Cut(name, ".")
+		if f.blocking {
 			filter = "SELECT * FROM " + schema.Backquoted(schema.ID{Database: database, Name: table}) + " WHERE " + f.where
 		}
 		if f.where != "" {

@@ -57,7 +57,8 @@ func TestSnapshot_UncertainResponses(t *testing.T) {
 			}
 		}))
 		err := run(t.Context(), strings.Fields("snapshot shop shop.orders --node "+node.URL+" "+c.flags), io.Discard, io.Discard)
-		if node.Close(); !strings.Contains(fmt.Sprint(err), c.err) || signals.Load() != c.signals {
+		node.Close()
+		if !strings.Contains(fmt.Sprint(err), c.err) || signals.Load() != c.signals {
 			t.Errorf("%s: got %v after %d signals", c.name, err, signals.Load())
 		}
 	}

@@ -172,7 +172,7 @@ func splitOptions(text string) (options []string) {
 func (s *sourceFlags) firstDatabase() string {
 	db, _, _ := strings.Cut(s.tables, ".")
 	return strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '_' || r == '-' {
+		if (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') || r == '_' || r == '-' {
 			return r
 		}
 		return '_'

@@ -260,7 +260,8 @@ func TestStatus_OneConnector(t *testing.T) {
 
 func TestStatus_OmitsOtherConnectorsFile(t *testing.T) {
 	s := nodeStatus{Reasons: map[string]string{"file of connector a": "rejected", "file of connector b": "rejected"}}
-	if s.keepConnector("a"); len(s.Reasons) != 1 || s.Reasons["file of connector a"] == "" {
+	s.keepConnector("a")
+	if len(s.Reasons) != 1 || s.Reasons["file of connector a"] == "" {
 		t.Errorf("got %v", s.Reasons)
 	}
 }

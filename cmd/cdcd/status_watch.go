@@ -93,7 +93,8 @@ func pollStatus(ctx context.Context, node nodeClient, last polledStatus, updates
 		if last.connector != "" {
 			s.keepConnector(last.connector)
 		}
-		if last.err = err; err == nil {
+		last.err = err
+		if err == nil {
 			last.status, last.received = s, time.Now()
 		}
 		select {

@@ -123,7 +123,8 @@ func runTail(cmd *cobra.Command, f tailFlags) error {
 	})
 	end := screen.watchSnapshot(func() *snapshot.Status { return c.Status().Copy })
 	err = c.Run(cmd.Context())
-	if end(); errors.Is(err, target.ErrMax) {
+	end()
+	if errors.Is(err, target.ErrMax) {
 		return nil
 	}
 	return err

@@ -33,7 +33,7 @@ func versionWarning(worker config.Worker, props map[string]string, running strin
 		return ""
 	}
 	want, other := format.Debezium36, format.Debezium37
-	if major > 3 || major == 3 && minor >= 7 {
+	if major > 3 || (major == 3 && minor >= 7) {
 		want, other = other, want
 	}
 	// A ${...} reference or an invalid value equals neither version, so it causes no warning.

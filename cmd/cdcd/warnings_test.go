@@ -35,7 +35,7 @@ func TestCheck_WeakSecret(t *testing.T) {
 		config, connector := writeNodeFiles(t, "name: test", "name: test, secret: '"+secret+"'")
 		var stdout, stderr strings.Builder
 		err := run(t.Context(), []string{"check", "--config", config, connector}, &stdout, &stderr)
-		if got := stderr.String(); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
+		if got := stderr.String(); err != nil || !strings.Contains(got, want) || (want == "" && got != "") {
 			t.Errorf("%s: got %q, %v", secret, got, err)
 		}
 	}

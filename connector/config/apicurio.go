@@ -73,7 +73,7 @@ func (p *parser) apicurioRelease(prefix string, matters bool) int {
 		handler = apicurioIDHandlers()[strings.TrimSpace(p.v.Text(option))]
 	}
 	switch {
-	case p.v.Choice(name) == "3" || !p.v.Set(name) && (handler.release == 3 || handler.release == 0 && p.urlImpliesRelease3(prefix)):
+	case p.v.Choice(name) == "3" || (!p.v.Set(name) && (handler.release == 3 || (handler.release == 0 && p.urlImpliesRelease3(prefix)))):
 		if !p.legacyKeys(name, "release 3 of Apicurio's converter writes schema ids differently") {
 			return 3
 		}
@@ -178,7 +178,8 @@ func (p *parser) apicurioRegistry(name, prefix string) registry.Config {
 	if ifExists := options + "auto-register.if-exists"; v.Text(ifExists) == "FIND_OR_CREATE_VERSION" {
 		p.dropWarnings(ifExists) // the name of the default in release 3
 	}
-	if canonicalize := options + "canonicalize"; isApicurioAPI3(v.Text(options + "url")) {
+	canonicalize := options + "canonicalize"
+	if isApicurioAPI3(v.Text(options + "url")) {
 		c.Normalize = v.Bool(p.use(canonicalize))
 	} else if v.Bool(canonicalize) && !v.Wrong(options+"url") {
 		p.warnings = append(p.warnings, property.Warning{Name: canonicalize, Differs: true, Text: "has no effect: it applies only to /apis/registry/v3, and the registry URL names another API"})
@@ -228,7 +229,8 @@ func (p *parser) apicurioArtifacts(name, prefix string, isAvro bool) (r registry
 		p.fail(option, "want Apicurio's TopicIdStrategy or SimpleTopicIdStrategy, or with Avro RecordIdStrategy, TopicRecordIdStrategy or QualifiedRecordIdStrategy")
 	}
 	option = prefix + apicurioOptions + "artifact.artifact-id"
-	if id := p.v.Text(option); p.v.Set(option) && !p.legacyKeySchema(name, option, "cdcd 0.2 and Debezium register the key schema as different Apicurio artifacts") {
+	id := p.v.Text(option)
+	if p.v.Set(option) && !p.legacyKeySchema(name, option, "cdcd 0.2 and Debezium register the key schema as different Apicurio artifacts") {
 		r.subject = func(avro.Schema) (string, error) { return id, nil }
 	}
 	return r

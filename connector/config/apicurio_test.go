@@ -18,7 +18,8 @@ type recordingIDs struct {
 }
 
 func (r *recordingIDs) ID(_ context.Context, s registry.Schema) (int64, error) {
-	if r.last = s; r.config.GlobalID {
+	r.last = s
+	if r.config.GlobalID {
 		return 258, nil
 	}
 	return 3, nil

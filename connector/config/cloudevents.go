@@ -84,7 +84,7 @@ func (p *parser) eventHeaders(prefix string) cloudevents.Headers {
 	for _, item := range others {
 		field, source, _ := strings.Cut(item, ":")
 		source = strings.ToLower(strings.TrimSpace(source))
-		if from[field] == "" || source != header && source != generate {
+		if from[field] == "" || (source != header && source != generate) {
 			p.fail(name, "%s: want id, type, traceparent or dataSchemaName, followed by :header or :generate", item)
 		}
 		from[field] = source

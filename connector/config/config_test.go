@@ -337,7 +337,8 @@ func TestParseConfig_AsksForRows(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, m := range getters.FindAllStringSubmatch(string(text), -1) {
-			if asked++; !known[m[1]] {
+			asked++
+			if !known[m[1]] {
 				t.Errorf("%s asks for %s, which has no row", file, m[1])
 			}
 		}

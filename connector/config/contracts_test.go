@@ -41,7 +41,8 @@ func TestContracts_Filter(t *testing.T) {
 		t.Errorf("missing tables: %v", got)
 	}
 	sorted := []schema.ID{orders, items}
-	if f.Sort(sorted); sorted[0] != items {
+	f.Sort(sorted)
+	if sorted[0] != items {
 		t.Errorf("snapshot order: %v", sorted)
 	}
 }

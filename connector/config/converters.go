@@ -92,7 +92,7 @@ func columnName(id schema.ID, c *schema.Column) string { return id.String() + ".
 func (p *parser) tinyInt(alias string) converter {
 	columns, anyLength := p.parseSelector(alias+".selector"), p.isFalse(alias+".length.checker")
 	return func(id schema.ID, c *schema.Column) (format.Conversion, error) {
-		if c.Type != schema.TypeTinyInt || c.Zerofill || !anyLength && c.Length != 1 || columns != nil && !columns.Match(columnName(id, c)) {
+		if c.Type != schema.TypeTinyInt || c.Zerofill || (!anyLength && c.Length != 1) || (columns != nil && !columns.Match(columnName(id, c))) {
 			return format.Conversion{}, nil
 		}
 		return format.TinyIntToBoolean(), nil
@@ -141,7 +141,7 @@ func (p *parser) zeroDate(alias string) converter {
 	byColumn := p.v.Under(alias + ".column.")
 	return func(id schema.ID, c *schema.Column) (format.Conversion, error) {
 		conversion, ok := byType[c.Type]
-		if !ok || columns != nil && !columns.Match(columnName(id, c)) {
+		if !ok || (columns != nil && !columns.Match(columnName(id, c))) {
 			return format.Conversion{}, nil
 		}
 		if text, ok := byColumn[columnName(id, c)+".fallback"]; ok {

@@ -15,7 +15,7 @@ func TestDeadLetters_TopicName(t *testing.T) {
 			"database.server.id": "1", "topic.prefix": "p", "provide.transaction.metadata": "true", "topic.heartbeat.name": "beat",
 			deadLetterProperty: topic,
 		})
-		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: got %v, want %q", topic, err, want)
 		}
 	}

@@ -117,7 +117,7 @@ func (f *Filter) CapturedDatabases() func(database string) bool {
 		named[strings.ToLower(database)] = true
 	}
 	return func(database string) bool {
-		return f.Database(database) && (len(named) == 0 || named[strings.ToLower(database)]) || f.contracts.hasDatabase(database)
+		return (f.Database(database) && (len(named) == 0 || named[strings.ToLower(database)])) || f.contracts.hasDatabase(database)
 	}
 }
 
@@ -135,7 +135,7 @@ func (f *Filter) selects(id schema.ID) bool {
 	captured, ok := f.cache[id]
 	f.mu.RUnlock()
 	if !ok {
-		captured = f.Signals(id) || f.HasContract(id) || f.listsDatabase(id.Database) && f.tables.Allows(id.String())
+		captured = f.Signals(id) || f.HasContract(id) || (f.listsDatabase(id.Database) && f.tables.Allows(id.String()))
 		f.cacheResult(id, captured)
 	}
 	return captured

@@ -38,7 +38,7 @@ func (p *parser) selectsIAM() bool {
 		}
 		values := p.v.List(name)
 		found := slices.ContainsFunc(values, func(v string) bool { return strings.EqualFold(v, s.value) })
-		if len(values) > 1 || len(values) == 1 && !found {
+		if len(values) > 1 || (len(values) == 1 && !found) {
 			p.warnOfDifference(name, "values other than "+s.value+" have no effect: cdcd has no JDBC driver")
 		}
 		if found && p.v.Set("database.password") { // Release 0.2 logs in with the password.
@@ -76,8 +76,8 @@ func (p *parser) parseIAM(c *Config) *awsauth.RDS {
 	if c.TLS.Mode == source.TLSOff && p.v.Set("database.ssl.mode") {
 		p.fail("database.ssl.mode", "IAM authentication requires TLS; use verify_identity (MariaDB: verify-full)")
 	}
-	if name := p.driverProperty("sslMode"); c.TLS.Mode <= source.TLSRequired && strings.HasPrefix(strings.ToLower(p.driverOption("sslMode")), "verify") {
-		p.fail(name, "has no effect, so IAM tokens would be sent to an unverified server; set database.ssl.mode instead")
+	if c.TLS.Mode <= source.TLSRequired && strings.HasPrefix(strings.ToLower(p.driverOption("sslMode")), "verify") {
+		p.fail(p.driverProperty("sslMode"), "has no effect, so IAM tokens would be sent to an unverified server; set database.ssl.mode instead")
 	}
 	if o.Host != "" && c.Servers != nil {
 		p.fail(p.driverProperty("iamHost"), "cannot be used with a list of servers, because a token is valid for one server; list the RDS endpoints in database.hostname")

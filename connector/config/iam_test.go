@@ -69,7 +69,7 @@ func TestIAM_Problems(t *testing.T) {
 		if c.IAM != nil {
 			_, err = c.Source().TokenFunc()(t.Context())
 		}
-		if got := fmt.Sprint(warnings, err); !strings.Contains(got, want) || strings.Contains(got, "s3cret") || c.IAM != nil && c.Password.Reveal() != "" {
+		if got := fmt.Sprint(warnings, err); !strings.Contains(got, want) || strings.Contains(got, "s3cret") || (c.IAM != nil && c.Password.Reveal() != "") {
 			t.Errorf("%s: %s, want %s", props, got, want)
 		}
 	}

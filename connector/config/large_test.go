@@ -36,7 +36,7 @@ func TestLarge_Validation(t *testing.T) {
 		}
 		c, warnings, err := Parse(cmp.Or(props["name"], "c"), props)
 		got := fmt.Sprint(warnings, err)
-		if want == "" && err != nil || !strings.Contains(got, want) || strings.Contains(fmt.Sprintf("%s %+v %#v", got, c, c), "hunter2") {
+		if (want == "" && err != nil) || !strings.Contains(got, want) || strings.Contains(fmt.Sprintf("%s %+v %#v", got, c, c), "hunter2") {
 			t.Errorf("%s: got %s, want %q and no secret", settings, got, want)
 		}
 	}

@@ -32,7 +32,7 @@ func TestLegacyKeys_Warnings(t *testing.T) {
 			want       bool
 		}{{"Parse", fmt.Sprint(ofParse), parse}, {"LegacyFormat", fmt.Sprint(ofSession), session}, {"Inspect", fmt.Sprint(ofCheck), check}} {
 			complete := strings.Contains(got.text, "transforms.k.") && strings.Contains(got.text, "set cdcd.key.compatibility=debezium")
-			if got.want && !complete || !got.want && got.text != "[]" {
+			if (got.want && !complete) || (!got.want && got.text != "[]") {
 				t.Errorf("%s, %q: %s warns %s", value, props, got.from, got.text)
 			}
 		}

@@ -18,7 +18,7 @@ func TestParseConfig_MetricTags(t *testing.T) {
 		for _, name := range slices.Sorted(maps.Keys(c.MetricTags)) {
 			got = append(got, name+"="+c.MetricTags[name])
 		}
-		if len(warnings) > 0 || len(got) != len(want) || err == nil && !slices.Equal(got, want) || err != nil && !strings.Contains(got[0], want[0]) {
+		if len(warnings) > 0 || len(got) != len(want) || (err == nil && !slices.Equal(got, want)) || (err != nil && !strings.Contains(got[0], want[0])) {
 			t.Errorf("%q: got %q and warnings %v, want %q", text, got, warnings, want)
 		}
 	}

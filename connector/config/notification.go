@@ -30,7 +30,7 @@ type WebhookConfig struct {
 // Admit returns an error if notifications must not be sent to the address.
 func (w WebhookConfig) Admit(to netip.Addr) error {
 	shared := netip.MustParsePrefix("100.64.0.0/10") // carrier-grade NAT (RFC 6598), not public
-	if to = to.Unmap(); w.Private || to.IsGlobalUnicast() && !to.IsPrivate() && !shared.Contains(to) {
+	if to = to.Unmap(); w.Private || (to.IsGlobalUnicast() && !to.IsPrivate() && !shared.Contains(to)) {
 		return nil
 	}
 	return errors.New("the webhook's address is not public: set notification.http.allow.private.networks=true to allow it")
@@ -46,7 +46,7 @@ func (p *parser) parseWebhook() WebhookConfig {
 		Retries: int(p.v.Int("notification.http.retries")), Private: p.v.Bool("notification.http.allow.private.networks"),
 	}
 	u, err := url.Parse(w.URL.Reveal())
-	if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
+	if err != nil || u.Hostname() == "" || (u.Scheme != "http" && u.Scheme != "https") {
 		p.fail(name, "the http channel requires an http or https URL with a host")
 		return w
 	}

@@ -143,7 +143,8 @@ func describeDateOptions(class string) (options []property.Definition) {
 		"schema.name.prefix":           {Note: "start of schema names such as `PREFIX.date`; if unset, the class name and `.mysql`"},
 	}
 	for _, name := range slices.Concat([]string{"format.date", "format.time", "format.datetime"}, c.otherOptions, strings.Fields(c.zoneOption)) {
-		if d := described[name]; !slices.Contains(omittedOptions, name) {
+		d := described[name]
+		if !slices.Contains(omittedOptions, name) {
 			d.Name = name
 			options = append(options, d)
 		}

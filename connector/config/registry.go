@@ -128,7 +128,8 @@ func (p *parser) registryURLs(c *registry.Config, name string) {
 		p.fail(name, "%v", err)
 		return
 	}
-	if c.URLs = urls; user != nil && c.Header.Get("Authorization") == "" {
+	c.URLs = urls
+	if user != nil && c.Header.Get("Authorization") == "" {
 		password, _ := user.Password()
 		c.Header.Set("Authorization", basicAuth(user.Username()+":"+password))
 	}

@@ -82,7 +82,8 @@ func (p *parser) checkGlueOptions(name, prefix string) {
 			p.fail(prefix+option, "want at most 255 letters, digits and characters of -_$#.")
 		}
 	}
-	if compression := p.use(prefix + "compression"); name == "key.converter" {
+	compression := p.use(prefix + "compression")
+	if name == "key.converter" {
 		p.refuseUnless(compression, "cdcd cannot reproduce Java's compressed bytes, so keys would move to other partitions; set it to NONE, and use new topics", "NONE")
 	}
 	if !p.v.Set(prefix + "schemaName") {

@@ -44,7 +44,7 @@ func TestGlue_Options(t *testing.T) {
 			inherited, _ := worker.Check()
 			text := fmt.Sprint(warnings, inherited)
 			if (err == nil) != (want.err == "") || !strings.Contains(fmt.Sprint(err), want.err) ||
-				!strings.Contains(text, want.warning) || want.warning == "" && err == nil && strings.Contains(text, ".converter") {
+				!strings.Contains(text, want.warning) || (want.warning == "" && err == nil && strings.Contains(text, ".converter")) {
 				t.Errorf("%s: got %v, %v, want %+v", options, text, err, want)
 			}
 		}

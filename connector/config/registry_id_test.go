@@ -29,7 +29,7 @@ func TestRegistry_IDOutOfRange(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := c.Format.ValuePrinter.Writer("t", shape.StructOf("a.B"))
-		if _, refused := errors.AsType[*registry.RefusedError](err); refused == accepted || accepted && err != nil {
+		if _, refused := errors.AsType[*registry.RefusedError](err); refused == accepted || (accepted && err != nil) {
 			t.Errorf("%s %q, id %d: %v", class, more, id, err)
 		}
 	}

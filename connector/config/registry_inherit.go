@@ -17,7 +17,7 @@ const jaasConfig = "sasl.jaas.config"
 // for the connector's own properties or for inherited ones.
 func (w Worker) UsesSecretStore(props map[string]string) bool {
 	g := w.mergeDefaults(props)
-	return property.Asks(g.props) || g.mayInheritNodeLogin() && property.Asks(w.kafkaLoginProperties())
+	return property.Asks(g.props) || (g.mayInheritNodeLogin() && property.Asks(w.kafkaLoginProperties()))
 }
 
 func (g mergedProps) mayInheritNodeLogin() bool {

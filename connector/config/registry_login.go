@@ -49,7 +49,7 @@ func (o clientOptions) required(option string) string {
 // endpoint returns the URL of an identity provider.
 func (o clientOptions) endpoint(option string) string {
 	text := o.required(option)
-	if u, err := url.Parse(text); text != "" && (err != nil || u.Host == "" || strings.Contains(text, "@") || u.Scheme != "http" && u.Scheme != "https") {
+	if u, err := url.Parse(text); text != "" && (err != nil || u.Host == "" || strings.Contains(text, "@") || (u.Scheme != "http" && u.Scheme != "https")) {
 		o.p.fail(o.name(option), "want https://host/path without credentials")
 	}
 	return text

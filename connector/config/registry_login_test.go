@@ -97,7 +97,8 @@ func (m *cloudMock) register(t *testing.T, w Worker, props map[string]string, s 
 	if shown += fmt.Sprint(err); strings.Contains(shown, "s3cret") {
 		t.Errorf("a secret is shown: %s", shown)
 	}
-	if requests := m.takeRequests(); err == nil {
+	requests := m.takeRequests()
+	if err == nil {
 		return requests
 	}
 	return err.Error()

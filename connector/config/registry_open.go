@@ -94,7 +94,8 @@ func OpenRegistry(ctx context.Context, printer shape.Printer, open func(registry
 			return p, nil
 		}
 		data, err := OpenRegistry(ctx, p.Data, open)
-		if p.Data = data; p.Apart { // the CloudEvents envelope is Avro too, so share the serializer
+		p.Data = data
+		if p.Apart { // the CloudEvents envelope is Avro too, so share the serializer
 			p.Events = data
 		}
 		return p, err

@@ -102,7 +102,7 @@ func (p *parser) refuseKafkaSettings() {
 		}
 		for _, s := range kafkaSettings {
 			isRefused := func(item string) bool { return strings.EqualFold(item, s.value) }
-			if strings.HasPrefix(name, s.prefix) && (s.value == "" || p.v.Set(name) && slices.ContainsFunc(p.v.List(name), isRefused)) {
+			if strings.HasPrefix(name, s.prefix) && (s.value == "" || (p.v.Set(name) && slices.ContainsFunc(p.v.List(name), isRefused))) {
 				p.dropWarnings(name)
 				// p.fail would skip a property whose reference is unresolved.
 				p.errs = append(p.errs, property.Error{Name: property.PublicName(name), Text: strings.TrimSpace(s.value + " does not apply to Pulsar; " + s.fix)})

@@ -142,7 +142,7 @@ func (s SnapshotConfig) Streams() bool {
 // Source: shouldSnapshotOnDataError in io.debezium.snapshot.mode, and
 // BaseSourceTask.validateSchemaHistory.
 func (s SnapshotConfig) StartsOver() bool {
-	return s.Mode == WhenNeeded || s.Mode == ConfigurationBased && s.Based.OnDataError
+	return s.Mode == WhenNeeded || (s.Mode == ConfigurationBased && s.Based.OnDataError)
 }
 
 // Recovers reports whether the connector reloads table definitions from the server and resumes
@@ -342,5 +342,5 @@ func (p *parser) parseMultipliers() map[schema.ID]int {
 // Source: BinlogConnectorConfig.useCursorFetch.
 func (c Config) WholeFloats() bool {
 	customKeys := c.Format.KeyColumns != nil || c.Format.Transforms.KeysFromValues()
-	return c.Format.ExactValues || c.Snapshot.FetchSize > 0 && c.Flavor == event.MySQL || c.Format.KeysAsStreamed && customKeys
+	return c.Format.ExactValues || (c.Snapshot.FetchSize > 0 && c.Flavor == event.MySQL) || (c.Format.KeysAsStreamed && customKeys)
 }

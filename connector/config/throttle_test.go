@@ -8,7 +8,7 @@ func TestChangedLimits(t *testing.T) {
 	check := func(want int64, changes ...string) {
 		t.Helper()
 		limits, ok := ChangedLimits(shop(rowLimitProperty, "5"), shop(changes...))
-		if ok != (want != restart) || ok && limits.Rows != want {
+		if ok != (want != restart) || (ok && limits.Rows != want) {
 			t.Errorf("%q: got %+v, %t; want %d", changes, limits, ok, want)
 		}
 	}

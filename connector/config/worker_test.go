@@ -34,7 +34,7 @@ func TestWorker_ConvertersOfConnectorsThatNameNone(t *testing.T) {
 		if c.Format.KeyPrinter != (plain.String{}) || c.Format.HeaderPrinter != (printed.Converter{}) {
 			t.Errorf("%q: keys %+v, headers %+v", changes, c.Format.KeyPrinter, c.Format.HeaderPrinter)
 		}
-		if (len(warnings) > 0) != (warns != "") || warns != "" && !strings.Contains(warnings[0].String(), warns) {
+		if (len(warnings) > 0) != (warns != "") || (warns != "" && !strings.Contains(warnings[0].String(), warns)) {
 			t.Errorf("%q: warnings %v", changes, warnings)
 		}
 	}
@@ -75,10 +75,10 @@ func TestWorker_Check(t *testing.T) {
 	f := func(w Worker, warning, problem string) {
 		t.Helper()
 		warnings, err := w.Check()
-		if (len(warnings) > 0) != (warning != "") || warning != "" && !strings.Contains(warnings[0].String(), warning) {
+		if (len(warnings) > 0) != (warning != "") || (warning != "" && !strings.Contains(warnings[0].String(), warning)) {
 			t.Errorf("%v: warnings %v, want %s", w, warnings, warning)
 		}
-		if (err != nil) != (problem != "") || err != nil && !strings.Contains(err.Error(), problem) {
+		if (err != nil) != (problem != "") || (err != nil && !strings.Contains(err.Error(), problem)) {
 			t.Errorf("%v: error %v, want %s", w, err, problem)
 		}
 	}

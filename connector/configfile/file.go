@@ -263,7 +263,7 @@ func (r Reader) acceptsName(path string) bool {
 	if strings.HasPrefix(filepath.Base(path), ".") {
 		return k == formatJSON && (!r.Watch || !strings.HasPrefix(filepath.Base(path), ".#"))
 	}
-	return k == formatJSON || r.All && k != formatUnknown
+	return k == formatJSON || (r.All && k != formatUnknown)
 }
 
 // shouldReportSkipped reports whether the user may have intended a skipped file to be a

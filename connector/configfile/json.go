@@ -33,7 +33,7 @@ func stripJSONExtensions(text []byte) []byte {
 		switch c := out[i]; {
 		case c == '"':
 			i, comma = endOfString(out, i), -1
-		case c == '#' || c == '/' && i+1 < len(out) && (out[i+1] == '/' || out[i+1] == '*'):
+		case c == '#' || (c == '/' && i+1 < len(out) && (out[i+1] == '/' || out[i+1] == '*')):
 			end := endOfComment(out, i)
 			fillWithSpaces(out[i:end])
 			i = end - 1

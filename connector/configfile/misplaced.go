@@ -35,7 +35,7 @@ func checkMisplaced(connectors []Connector, object map[string]any, section strin
 // checkField accepts the copies of properties that YAML anchors leave outside the configuration.
 func (c *Connector) checkField(field string, value any, section string) {
 	nested, isObject := value.(map[string]any)
-	if used, isSet := c.Config[field]; !isSet || !isObject && used != fmt.Sprint(value) {
+	if used, isSet := c.Config[field]; !isSet || (!isObject && used != fmt.Sprint(value)) {
 		c.reportMisplaced(field, value, section)
 	}
 	for _, name := range slices.Sorted(maps.Keys(nested)) {
@@ -80,7 +80,7 @@ func (c *Connector) checkNested(name string, value any, section string) {
 // in the configuration. Options outside it are rejected separately.
 func (c *Connector) namesUndefinedAliases(name string, value any) bool {
 	aliases, isString := value.(string)
-	if !isString || name != "transforms" && name != "predicates" {
+	if !isString || (name != "transforms" && name != "predicates") {
 		return false
 	}
 	for alias := range strings.SplitSeq(aliases, ",") {

@@ -37,7 +37,7 @@ func (x *expansion) expandProperty(name string) string {
 }
 
 func (x *expansion) expand(text string, depth int) (string, error) {
-	if x.config.expanded += len(text); depth > maxExpressionDepth || depth > 0 && x.config.expanded > maxExpandedBytes {
+	if x.config.expanded += len(text); depth > maxExpressionDepth || (depth > 0 && x.config.expanded > maxExpandedBytes) {
 		return "", errors.New("the ${…} expressions are circular or too large")
 	}
 	var out strings.Builder

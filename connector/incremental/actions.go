@@ -185,7 +185,8 @@ func (e *Stream) executeSnapshot(id string, a signal.Execute, tables []jobs.Job)
 	}
 	for i := range tables {
 		j := &tables[i]
-		if j.Signal, j.Method, j.Surrogate = id, jobs.Chunks, a.Surrogate; a.Blocking {
+		j.Signal, j.Method, j.Surrogate = id, jobs.Chunks, a.Surrogate
+		if a.Blocking {
 			j.Method, j.After = jobs.View, e.meta.Txn
 		}
 	}

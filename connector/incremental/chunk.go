@@ -128,7 +128,8 @@ func (e *Stream) startChunk(ctx context.Context, t *event.Incremental) bool {
 	}
 	inc = inc.WithFlavor(e.cursor.filePos.Flavor).WithOutputs(outputs)
 	e.inbox.Marks.CountRead(t.ID)
-	if e.orders[t.ID] = version; t.After == nil {
+	e.orders[t.ID] = version
+	if t.After == nil {
 		e.inbox.Marks.BeginSnapshot(e.queue.Snapshot(jobs.OfChunks(t)))
 	}
 	c := &pendingChunk{table: t, version: version, increment: inc, watermark: e.cfg.Marks.newID()}

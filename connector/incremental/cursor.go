@@ -15,7 +15,8 @@ type Connection struct {
 
 // SetHealth has the contract of [binlog.Config.Health].
 func (c *Connection) SetHealth(err error) {
-	if c.reconnecting.Store(err != nil); err != nil {
+	c.reconnecting.Store(err != nil)
+	if err != nil {
 		c.lost.Store(true)
 	}
 }

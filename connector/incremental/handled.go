@@ -32,7 +32,8 @@ func (e *Stream) dropHandledSignals() error {
 
 // committedBefore reports whether the last transaction precedes p.
 func (e *Stream) committedBefore(p event.Position) (bool, error) {
-	if at := e.cursor.lastCommit.Position; p.GTIDs == nil || e.txnBegin.Txn.GTID == "" {
+	at := e.cursor.lastCommit.Position
+	if p.GTIDs == nil || e.txnBegin.Txn.GTID == "" {
 		return at.Server == p.Server && binlog.Reached(p.File, p.Offset, at), nil
 	}
 	read, err := binlog.NewCover(p)

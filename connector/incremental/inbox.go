@@ -113,7 +113,8 @@ func (b *Inbox) dropUnstored(taken uint64) {
 		if number <= taken {
 			continue
 		}
-		if delete(b.pending, number); r.onDropped != nil {
+		delete(b.pending, number)
+		if r.onDropped != nil {
 			r.onDropped()
 		}
 	}

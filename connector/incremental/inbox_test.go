@@ -48,7 +48,8 @@ func TestInbox_OpenWhenChannelsStart(t *testing.T) {
 	if !h.c.Inbox.IsOpen() {
 		t.Error("the inbox is closed after Start has returned")
 	}
-	if end(); h.c.Inbox.IsOpen() {
+	end()
+	if h.c.Inbox.IsOpen() {
 		t.Error("the inbox is open after the channels have ended")
 	}
 }
@@ -61,7 +62,8 @@ func TestInbox_Durable(t *testing.T) {
 	}
 	f := func(s *event.Signals, three, four, five int) {
 		t.Helper()
-		if b.Durable(s); told[3] != three || told[4] != four || told[5] != five {
+		b.Durable(s)
+		if told[3] != three || told[4] != four || told[5] != five {
 			t.Errorf("%+v: told %v", s, told)
 		}
 	}

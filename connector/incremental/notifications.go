@@ -83,7 +83,7 @@ func (e *Stream) formatKey(c *pendingChunk, key snapshot.Key) string {
 	}
 	published := e.cfg.Published(c.version)
 	isHidden := func(column int) bool { return !slices.Contains(published, column) }
-	if slices.ContainsFunc(c.version.Key, isHidden) || c.table.Surrogate != "" && isHidden(c.version.Column(c.table.Surrogate)) {
+	if slices.ContainsFunc(c.version.Key, isHidden) || (c.table.Surrogate != "" && isHidden(c.version.Column(c.table.Surrogate))) {
 		return redact.Placeholder
 	}
 	return key.Plain()

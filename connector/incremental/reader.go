@@ -303,7 +303,8 @@ func (r *pooledReader) queryRows(ctx context.Context, s *source.Server, j chunkJ
 	if !r.info.Release.AtLeast(5, 7, 0) {
 		j.increment = j.increment.ForMySQL56()
 	}
-	if result.max = j.max; j.max == nil {
+	result.max = j.max
+	if j.max == nil {
 		if result.max, err = j.increment.LastKey(ctx, view); err == nil {
 			result.expected, err = expectedRows(ctx, s, view, j, result.max)
 		}

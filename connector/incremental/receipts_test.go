@@ -44,7 +44,8 @@ func TestReceipt_ReleasedWithoutStream(t *testing.T) {
 			t.Fatalf("receipts: %+v", r)
 		}
 	}
-	if in.Durable(e.signals); len(in.releases) > 0 {
+	in.Durable(e.signals)
+	if len(in.releases) > 0 {
 		t.Errorf("releases after the commit: %q", in.releases)
 	}
 }

@@ -86,7 +86,7 @@ func (e *Stream) suspendBackfills(vacated map[schema.ID]bool, origins map[schema
 		sameTopic := false // a contract follows its table to another of its names
 		for to, from := range origins {
 			renamesSource := from == b.Table && b.Contract != ""
-			sameTopic = sameTopic || renamesSource && e.cfg.Backfill.Selects(event.Backfill{Table: to, Contract: b.Contract})
+			sameTopic = sameTopic || (renamesSource && e.cfg.Backfill.Selects(event.Backfill{Table: to, Contract: b.Contract}))
 		}
 		if !sameTopic {
 			e.queue.Suspend(jobs.OfBackfill(b), true)

@@ -111,7 +111,7 @@ func classifyReadError(table schema.ID, err error) error {
 		return rejectRepair(problem.Locatef("table %s: %w", table, errNotInnoDB))
 	}
 	err = fmt.Errorf("read table %s: %w", table, err)
-	if errors.Is(err, snapshot.ErrTooManyRows) || isPermanent(err) && !errors.Is(err, snapshot.ErrChanged) {
+	if errors.Is(err, snapshot.ErrTooManyRows) || (isPermanent(err) && !errors.Is(err, snapshot.ErrChanged)) {
 		return rejectRepair(err)
 	}
 	return requestError{err, ErrBusy}

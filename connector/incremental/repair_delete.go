@@ -82,7 +82,7 @@ func nullOrNumber(c *schema.Column) event.Value {
 // with an empty string.
 func nullOrDefault(c *schema.Column) event.Value {
 	v := typedPlaceholder(c)
-	if c.Nullable || c.Default.Kind == schema.DefaultLiteral || c.Charset != "" && v.Kind == event.Absent {
+	if c.Nullable || c.Default.Kind == schema.DefaultLiteral || (c.Charset != "" && v.Kind == event.Absent) {
 		return event.Value{Kind: event.Null}
 	}
 	return v

@@ -146,7 +146,8 @@ func (j *repairJob) encodeKeys(ctx context.Context, uncommitted, committed *snap
 			}
 		}
 		j.skipped = append(j.skipped, skip)
-		if j.encoded.Add(key); ctx.Err() != nil {
+		j.encoded.Add(key)
+		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 	}

@@ -80,7 +80,7 @@ func TestRepairDelete_FillsRequiredFields(t *testing.T) {
 				t.Fatalf("%s, %s: got %v, %v", converter, tc.image, fields, err)
 			}
 			for _, f := range fields {
-				if f.Value.Kind == decode.Null || f.Name == "id" && f.Value.String() != "7" {
+				if f.Value.Kind == decode.Null || (f.Name == "id" && f.Value.String() != "7") {
 					t.Errorf("%s: %s.%s is %s", converter, tc.image, f.Name, f.Value)
 				}
 			}

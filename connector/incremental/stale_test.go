@@ -70,7 +70,8 @@ func TestLostConnection_DiscardsRepairs(t *testing.T) {
 		e := &Stream{cursor: cursor{connection: &Connection{}}, barriers: []*pendingBarrier{{}, {repair: j}}}
 		e.cursor.connection.SetHealth(err)
 		e.cursor.connection.SetHealth(nil)
-		if e.discardReadsIfLost(); j.stale != (err != nil) {
+		e.discardReadsIfLost()
+		if j.stale != (err != nil) {
 			t.Errorf("after %v: stale=%t", err, j.stale)
 		}
 	}

@@ -419,7 +419,8 @@ func (e *Stream) handleItem(item event.Item) (event.Item, error) {
 		if err := e.applyRowSignals(); err != nil {
 			return nil, err
 		}
-		if e.settled = e.signals; e.emitted != e.signals {
+		e.settled = e.signals
+		if e.emitted != e.signals {
 			i.Signals, e.emitted = e.signals, e.signals
 			item = i
 		}

@@ -134,7 +134,7 @@ func (d *Describer) Describe(t *schema.Table) (*Records, error) {
 	for i, template := range templates {
 		if !template.Skipped {
 			r.Kinds[i] = d.transforms.Explore(template.Record, r.sample, template.Compile)
-			r.Truncates = r.Truncates || template.Op == event.Truncate && len(r.Kinds[i].Branches) > 0
+			r.Truncates = r.Truncates || (template.Op == event.Truncate && len(r.Kinds[i].Branches) > 0)
 		}
 	}
 	r.KeySchemas, r.ValueSchemas = d.Key.ids.requested, d.Value.ids.requested

@@ -69,7 +69,8 @@ func (d *Describer) describeChangeTopic(t *schema.Table, isMapped func(column in
 	for i, b := range e.Branches {
 		var copied []int
 		visitRecord(b.Record, func(c *shape.Column) {
-			if present = append(present, c.Index); c.Image == shape.Key || !isMapped(c.Index) { // mappers do not affect keys
+			present = append(present, c.Index)
+			if c.Image == shape.Key || !isMapped(c.Index) { // mappers do not affect keys
 				copied = append(copied, c.Index)
 			}
 		})

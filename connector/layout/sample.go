@@ -47,7 +47,7 @@ func SampleRow(t *schema.Table, r transform.Record) *shape.Row {
 // microseconds, for example, changes the result.
 func (c *Converter) sampleValue(s *shape.Schema) shape.Value {
 	n := int64(1)
-	isPlainInteger := c.exact && (s.Name == shape.DecimalName && s.Scale() == 0 || s.Name == "io.debezium.time.Year")
+	isPlainInteger := c.exact && ((s.Name == shape.DecimalName && s.Scale() == 0) || s.Name == "io.debezium.time.Year")
 	if s.Name != "" && !isPlainInteger {
 		meaning := fnv.New32a()
 		_, _ = fmt.Fprint(meaning, s.Name, s.Scale())

@@ -14,7 +14,7 @@ func Externalize(m Map, store func(name, secret string) string) Map {
 	for _, name := range slices.Sorted(maps.Keys(m)) {
 		value := m[name]
 		_, known := x.find(name)
-		if s := x.classifyValue(name, value); s == secret || s == maybeSecret && (!known || classifyURLs(name, value) != notSecret) {
+		if s := x.classifyValue(name, value); s == secret || (s == maybeSecret && (!known || classifyURLs(name, value) != notSecret)) {
 			value = externalizeLiterals(PublicName(name), value, store)
 		}
 		if prefix, salt, ok := cutSalt(name); ok {

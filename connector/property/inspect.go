@@ -36,7 +36,7 @@ func (p *parser) inspectReferences(name, value string) bool {
 	}
 	d, known := p.v.index.find(name)
 	for _, m := range references {
-		if isReference(m[1], m[2]) || known && !d.hasEffect() {
+		if isReference(m[1], m[2]) || (known && !d.hasEffect()) {
 			continue
 		}
 		// This reference is malformed and would fail on any machine, so report the error now.

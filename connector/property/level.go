@@ -48,7 +48,7 @@ func (r References) neededLevel(props Map, name string, inherited bool, level in
 	if d.level > 3 && strings.HasPrefix(name, "producer.override.sasl.") {
 		return d.level, "this property" // earlier releases refuse it, even if it has no effect
 	}
-	if !d.hasEffect() || d.level > level && r.isExemptOption(props, d) {
+	if !d.hasEffect() || (d.level > level && r.isExemptOption(props, d)) {
 		return 0, ""
 	}
 	if isVerbatim(name) {

@@ -75,7 +75,7 @@ func TestTable_Levels(t *testing.T) {
 		released := releasedRows(t, path)
 		for _, s := range Table() {
 			for _, d := range s.Rows {
-				if d.Support != Supported && len(d.Works) == 0 || level == 1 && dependent.MatchString(d.Name) {
+				if (d.Support != Supported && len(d.Works) == 0) || (level == 1 && dependent.MatchString(d.Name)) {
 					continue
 				}
 				checkRowLevel(t, d, level, released[d.Name])
@@ -140,7 +140,7 @@ func TestCheckLevel(t *testing.T) {
 	} {
 		for level := 1; level <= 3; level++ {
 			err := References{}.CheckLevel(tc.props, func(string) bool { return false }, level)
-			if (err != nil) != (level < tc.need) || err != nil && !strings.Contains(err.Error(), fmt.Sprintf("release 0.%d", tc.need)) {
+			if (err != nil) != (level < tc.need) || (err != nil && !strings.Contains(err.Error(), fmt.Sprintf("release 0.%d", tc.need))) {
 				t.Errorf("%v needs level %d; at level %d: %v", tc.props, tc.need, level, err)
 			}
 		}

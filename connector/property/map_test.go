@@ -10,7 +10,7 @@ func TestMap(t *testing.T) {
 	f := func(text string, want Map) {
 		t.Helper()
 		var m Map
-		if err := json.Unmarshal([]byte(text), &m); (err != nil) != (want == nil) || !maps.Equal(m, want) && want != nil {
+		if err := json.Unmarshal([]byte(text), &m); (err != nil) != (want == nil) || (!maps.Equal(m, want) && want != nil) {
 			t.Errorf("%s: got %v, %v", text, m, err)
 		}
 	}

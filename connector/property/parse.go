@@ -307,8 +307,8 @@ func (p *parser) checkUnknownNames() {
 // couldConfigureStore reports whether an unknown name may be meant for a configured object store.
 func (p *parser) couldConfigureStore(name string) bool {
 	name, hasURL := strings.ToLower(name), p.v.Set("cdcd.large.store.url") || p.v.Set("cdcd.store.url")
-	return strings.HasPrefix(name, "cdcd.large.") && hasURL ||
-		strings.HasPrefix(name, "cdcd.store.") && (hasURL || p.v.Set("cdcd.archive.enabled"))
+	return (strings.HasPrefix(name, "cdcd.large.") && hasURL) ||
+		(strings.HasPrefix(name, "cdcd.store.") && (hasURL || p.v.Set("cdcd.archive.enabled")))
 }
 
 func captureLists() []string {

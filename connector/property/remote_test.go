@@ -151,7 +151,7 @@ func TestResolve_Program(t *testing.T) {
 	f := func(ref, want, problem string) {
 		t.Helper()
 		got, err := References{Programs: []string{prints, fails}}.Resolve(ref)
-		if problem == "" && (err != nil || got != want) || problem != "" && (err == nil || !strings.Contains(err.Error(), problem) || strings.Contains(err.Error(), "s3cret")) {
+		if (problem == "" && (err != nil || got != want)) || (problem != "" && (err == nil || !strings.Contains(err.Error(), problem) || strings.Contains(err.Error(), "s3cret"))) {
 			t.Errorf("%s: %q, %v", ref, got, err)
 		}
 	}

@@ -221,7 +221,7 @@ func HasLiteralSecrets(m Map) []string {
 	var names []string
 	for name, value := range m {
 		_, sealed := cutSealed(value)
-		if hasLiteralSalt(name) || !sealed && x.classifyValue(name, value) == secret {
+		if hasLiteralSalt(name) || (!sealed && x.classifyValue(name, value) == secret) {
 			names = append(names, PublicName(name))
 		}
 	}

@@ -93,13 +93,13 @@ func TestSeal_Selects(t *testing.T) {
 		if err != nil || (got[name] != value) != sealed {
 			t.Errorf("%s=%s: sealed as %s, %v", name, value, got[name], err)
 		}
-		if got, err := (Key{}).Seal("shop", m); (err != nil) != (want == secret) || err == nil && !Equal(got, m) {
+		if got, err := (Key{}).Seal("shop", m); (err != nil) != (want == secret) || (err == nil && !Equal(got, m)) {
 			t.Errorf("%s=%s: without a key %s, %v", name, value, got[name], err)
 		}
 		if names := HasLiteralSecrets(m); slices.Contains(names, name) != (want == secret) {
 			t.Errorf("%s=%s: literal secrets %v", name, value, names)
 		}
-		if shown := Mask(m)[name]; sealed && shown != mask || !sealed && shown != value {
+		if shown := Mask(m)[name]; (sealed && shown != mask) || (!sealed && shown != value) {
 			t.Errorf("%s=%s: masked as %s", name, value, shown)
 		}
 	}
@@ -430,7 +430,7 @@ func FuzzOpen(f *testing.F) {
 			return
 		}
 		got := m["database.password"]
-		if containsSealed(value) && (got != hidden || connector != "shop") || !containsSealed(value) && got != value {
+		if (containsSealed(value) && (got != hidden || connector != "shop")) || (!containsSealed(value) && got != value) {
 			t.Fatalf("%q of %q opened as %q", value, connector, got)
 		}
 	})

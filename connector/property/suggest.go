@@ -10,7 +10,7 @@ func (x index) suggestName(name string) string {
 			continue
 		}
 		n := message.EditDistance(known, name)
-		if n < nearest || n == nearest && best != "" && known < best {
+		if n < nearest || (n == nearest && best != "" && known < best) {
 			best, nearest = known, n
 		}
 	}

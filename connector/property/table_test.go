@@ -86,7 +86,7 @@ func checkRow(t *testing.T, x index, d Definition) {
 			t.Errorf("%s names %s, which has no row", d.Name, other)
 		}
 	}
-	if found, ok := x.find(instance.Replace(d.Name)); !ok || found.Name != d.Name && !d.isPattern() {
+	if found, ok := x.find(instance.Replace(d.Name)); !ok || (found.Name != d.Name && !d.isPattern()) {
 		t.Errorf("%s is shadowed by %q", d.Name, found.Name)
 	}
 }

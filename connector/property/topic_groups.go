@@ -34,7 +34,8 @@ func checkTopicGroups(value string) error {
 	if len(groups) > maxTopicGroups {
 		return fmt.Errorf("exceeds the limit of %d groups", maxTopicGroups)
 	}
-	if slices.Sort(groups); len(slices.Compact(groups)) < len(groups) {
+	slices.Sort(groups)
+	if len(slices.Compact(groups)) < len(groups) {
 		return errors.New("a group is listed twice")
 	}
 	return nil

@@ -156,7 +156,7 @@ func (c *cache) markDamaged(objects []object) {
 	defer c.mu.Unlock()
 	for name, known := range c.damaged {
 		i, found := searchObjects(objects, name)
-		if found && (known.modified.IsZero() || known.modified.Equal(objects[i].modified) && known.size == objects[i].size) {
+		if found && (known.modified.IsZero() || (known.modified.Equal(objects[i].modified) && known.size == objects[i].size)) {
 			objects[i].err = known.err
 			c.damaged[name] = objects[i]
 		} else {

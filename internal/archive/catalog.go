@@ -83,7 +83,7 @@ func (r *run) followsReset(earlier *run) bool {
 // chooseHead returns the run that reaches furthest in the newest run's timeline, or nil.
 func chooseHead(runs []*run) (head *run) {
 	for _, r := range slices.Backward(runs) {
-		if head == nil || r.timeline == head.timeline && !head.last.end.covers(r.last.end) && r.last.end.covers(head.last.end) {
+		if head == nil || (r.timeline == head.timeline && !head.last.end.covers(r.last.end) && r.last.end.covers(head.last.end)) {
 			head = r
 		}
 	}

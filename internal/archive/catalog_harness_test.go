@@ -131,7 +131,8 @@ func (s *modelServer) apply(ids ...gtid.ID) *modelServer {
 // commit logs new transactions, which alternate between two domains on MariaDB.
 func (s *modelServer) commit(count int) *modelServer {
 	for range count {
-		if n := uint64(len(s.ids)); s.at[0].Flavor == event.MariaDB {
+		n := uint64(len(s.ids))
+		if s.at[0].Flavor == event.MariaDB {
 			s.apply(gtid.MariaDB{Domain: uint32(n % 2), Server: uint32(s.id), Seq: n + 1})
 		} else {
 			s.apply(&gtid.MySQL{SID: gtid.SID{UUID: [16]byte{s.id}}, GNO: n + 1})
@@ -218,7 +219,8 @@ func (c *modelChain) cut(counts ...int) *modelChain {
 			offset := end.Offset - uint64(txnEvents-part)
 			c.w.SetFile(File{Name: end.File})
 			mustSucceed(c.w.Append(Event{offset, offset + 1, fmt.Append(make([]byte, eventHeaderSize), c.next)}))
-			if c.next++; part == txnEvents-1 {
+			c.next++
+			if part == txnEvents-1 {
 				c.w.Mark(&end, time.Unix(int64(1+txn), 0).UnixMicro())
 			}
 		}
@@ -261,7 +263,8 @@ func (s *scenario) drain(from event.Position) (names []string, err error) {
 			return names, err
 		}
 		more, err := s.consume(c, &from)
-		if names = append(names, more...); !errors.Is(err, io.EOF) && !errors.Is(err, ErrUnavailable) {
+		names = append(names, more...)
+		if !errors.Is(err, io.EOF) && !errors.Is(err, ErrUnavailable) {
 			return names, err
 		}
 	}

@@ -25,7 +25,7 @@ func modelReach(chains [][]modelSegment, txn int) int {
 			if s.from%txnEvents != 0 { // only the segment's last boundary is known
 				start = s.to / txnEvents
 			}
-			if entered = !s.lost && (entered || start <= txn && start*txnEvents >= s.from); entered && s.to/txnEvents > txn {
+			if entered = !s.lost && (entered || (start <= txn && start*txnEvents >= s.from)); entered && s.to/txnEvents > txn {
 				return modelReach(chains, s.to/txnEvents)
 			}
 		}

@@ -374,7 +374,7 @@ func TestCatalog_FindBefore(t *testing.T) {
 		s.begin(db, 10, s.begin(db, 0, nil).until(10)).until(20)
 		for txn, want := range map[int64]int{0: -1, 1: 0, 5: 4, 10: 8, 14: 14, 99: 18} {
 			got, err := s.list().findBefore(t.Context(), time.Unix(1+txn, 0))
-			if ok := !got.IsZero(); err != nil || ok != (want >= 0) || ok && got.String() != db.at[want].String() {
+			if ok := !got.IsZero(); err != nil || ok != (want >= 0) || (ok && got.String() != db.at[want].String()) {
 				s.t.Errorf("transaction %d: got %s, %t, %v", txn, got, ok, err)
 			}
 		}

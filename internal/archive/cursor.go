@@ -215,7 +215,8 @@ func (r *chainReader) close() {
 		_ = r.segment.Close()
 	}
 	if r.prefetch != nil {
-		if <-r.prefetch.done; r.prefetch.err == nil {
+		<-r.prefetch.done
+		if r.prefetch.err == nil {
 			_ = r.prefetch.value.Close()
 		}
 	}
@@ -292,7 +293,8 @@ func (r *chainReader) findEnding(ctx context.Context) error {
 	if r.ending >= name.Index {
 		return nil
 	}
-	if <-r.prefetch.done; r.prefetch.err == nil && r.prefetch.value.Header().Complete > 0 {
+	<-r.prefetch.done
+	if r.prefetch.err == nil && r.prefetch.value.Header().Complete > 0 {
 		r.ending = name.Index
 		return nil
 	}

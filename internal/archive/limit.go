@@ -24,7 +24,7 @@ type Limit struct {
 // offset, it also returns their timeline.
 func (c *Catalog) Locate(ctx context.Context, l Limit) (pos event.Position, timeline string, err error) {
 	switch {
-	case len(c.gaps) > 0 && c.gaps[0].From.IsZero() && (c.head == nil || l.Time.IsZero() && l.Position.IsZero()):
+	case len(c.gaps) > 0 && c.gaps[0].From.IsZero() && (c.head == nil || (l.Time.IsZero() && l.Position.IsZero())):
 		return pos, "", c.gaps[0]
 	case c.head == nil:
 		return pos, "", errEmpty
@@ -58,7 +58,7 @@ func (c *Catalog) locateTime(ctx context.Context, t time.Time) (event.Position, 
 	for i, s := range slices.Backward(c.spans) {
 		// A span may begin before its first commit, and its time is printed in whole seconds.
 		if t.Unix() >= s.Earliest.Unix() && (i == 0 || c.spans[i-1].Latest.Before(t)) {
-			if p.IsZero() || i > 0 && c.spans[i-1].last.last.end.covers(p) {
+			if p.IsZero() || (i > 0 && c.spans[i-1].last.last.end.covers(p)) {
 				p = s.first.first.start
 			}
 			break

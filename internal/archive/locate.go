@@ -23,7 +23,7 @@ var (
 func IsAbsent(err error) bool {
 	gap, ok := errors.AsType[*GapError](err)
 	_, deleted := errors.AsType[deletedError](err)
-	return ok && gap.Err == nil || errors.Is(err, ErrNotArchived) && !deleted
+	return (ok && gap.Err == nil) || (errors.Is(err, ErrNotArchived) && !deleted)
 }
 
 // deletedError names the segment before the archive's start. Retention keeps the segments that a
@@ -44,7 +44,7 @@ func (c *Catalog) continues(r *run, p point) bool {
 		return false
 	}
 	// A reader that has moved to the new server must not read the old one's extra transactions.
-	hasMoved := !r.last.end.covers(p) || p.history == c.head.history && p.covers(c.head.last.end)
+	hasMoved := !r.last.end.covers(p) || (p.history == c.head.history && p.covers(c.head.last.end))
 	return !r.abandoned || !hasMoved
 }
 
@@ -150,7 +150,7 @@ func (a *Archive) hasOffset(ctx context.Context, e entry, p point) (found bool, 
 	found = p.CompareOffset(e.start.Point) == 0 || p.CompareOffset(e.end.Point) == 0
 	if !found {
 		err = a.ScanEvents(ctx, e.Name, func(file string, v Event) {
-			found = found || file == p.File && (v.Start == p.Offset || v.End == p.Offset)
+			found = found || (file == p.File && (v.Start == p.Offset || v.End == p.Offset))
 		})
 	}
 	return found, err
@@ -243,7 +243,7 @@ func (c *Catalog) chooseRun(p point) (*run, error) {
 		gap.From = p.Position
 	}
 	switch {
-	case before != nil && after != nil || c.isListed(gap.Segment):
+	case (before != nil && after != nil) || c.isListed(gap.Segment):
 		return nil, gap
 	case before != nil:
 		return nil, fmt.Errorf("%w %s: it ends at %s", ErrNotArchived, p.Position, gap.From)

@@ -46,7 +46,7 @@ func (a *Archive) Expire(ctx context.Context, c *Catalog, needed []event.Positio
 	total := c.Bytes()
 	tooLarge := func() bool { return a.cfg.MaxBytes > 0 && total+reserve > a.cfg.MaxBytes }
 	due := func(o object) bool {
-		return a.cfg.MaxAge > 0 && !o.modified.IsZero() && now.Sub(o.modified) > a.cfg.MaxAge || tooLarge()
+		return (a.cfg.MaxAge > 0 && !o.modified.IsZero() && now.Sub(o.modified) > a.cfg.MaxAge) || tooLarge()
 	}
 	if !slices.ContainsFunc(c.objects, due) {
 		return result, nil

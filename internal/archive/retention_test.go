@@ -71,7 +71,8 @@ func TestExpire_ForeignFilesAndUploads(t *testing.T) {
 		}
 		s.memory.modified[name+".tmp-NEW"] = time.Now().Add(2 * time.Hour)
 		s.wantExtent(db.at[0], db.at[2], 0)
-		if s.expire(db.at[2]); !slices.Equal(s.memory.deleted, []string{name + ".tmp-OLD"}) {
+		s.expire(db.at[2])
+		if !slices.Equal(s.memory.deleted, []string{name + ".tmp-OLD"}) {
 			s.t.Errorf("deleted %v", s.memory.deleted)
 		}
 	})

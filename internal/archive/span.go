@@ -96,7 +96,7 @@ func (s *Span) add(r *run) {
 	// Neither start covers the other if a new server lacks some of the old one's GTIDs.
 	first := s.first.first
 	notAfter, lacksSome := first.start.covers(r.first.start), !r.first.start.covers(first.required())
-	if notAfter && lacksSome || (notAfter || lacksSome) && r.first.Name.compare(first.Name) < 0 {
+	if (notAfter && lacksSome) || ((notAfter || lacksSome) && r.first.Name.compare(first.Name) < 0) {
 		s.first = r
 	}
 	s.Segments += r.describe().Segments

@@ -97,7 +97,8 @@ func (a *Archive) readCreationTimes(ctx context.Context, h Header) (map[string]u
 // segment contains. The format is valid only during the call.
 func (a *Archive) ScanFiles(ctx context.Context, h Header, visit func(File)) error {
 	if len(h.File.Format) >= eventHeaderSize {
-		if visit(h.File); h.File.Name == h.End.File {
+		visit(h.File)
+		if h.File.Name == h.End.File {
 			return nil
 		}
 	}

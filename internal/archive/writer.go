@@ -181,7 +181,7 @@ func (w *Writer) Mark(end *event.Position, committedMicros int64) {
 func (w *Writer) hasAdvanced() bool {
 	start, end := w.header.Start, storedPosition(w.header.End)
 	return end.GTIDs != start.GTIDs ||
-		end.File != "" && (end.Server != start.Server || end.File != start.File || end.Offset > start.Offset)
+		(end.File != "" && (end.Server != start.Server || end.File != start.File || end.Offset > start.Offset))
 }
 
 // Due returns the time at which Flush must be called, or zero if no new boundary is buffered.
@@ -191,7 +191,7 @@ func (w *Writer) Due() time.Time { return w.due }
 // first segment stays open until it has a new boundary, so that reconnecting stores nothing.
 func (w *Writer) Flush() error {
 	h := &w.header
-	if w.err == nil && (!w.due.IsZero() || h.Events > 0 && (h.Name.Index > 0 || h.Previous == "")) {
+	if w.err == nil && (!w.due.IsZero() || (h.Events > 0 && (h.Name.Index > 0 || h.Previous == ""))) {
 		w.err = w.cutSegment()
 		w.releaseBuffers()
 	}

@@ -98,7 +98,8 @@ func TestWriter_StoresOnlyProgress(t *testing.T) {
 				w.Mark(sampleBoundary(8+n), 0)
 				r.check(w.Flush())
 			}
-			if r.expect(events); len(r.stored) != tc.want+2 {
+			r.expect(events)
+			if len(r.stored) != tc.want+2 {
 				t.Errorf("stored %d segments, want %d", len(r.stored), tc.want+2)
 			}
 		})
@@ -110,7 +111,8 @@ func TestWriter_LaterCommitsDoNotDelayFlush(t *testing.T) {
 		w, want := newSegmentRig(t, 0).newWriter(WriterConfig{}), time.Now().Add(time.Hour)
 		w.Mark(sampleBoundary(1), 1)
 		virtual.Sleep(time.Minute)
-		if w.Mark(sampleBoundary(2), 2); !w.Due().Equal(want) {
+		w.Mark(sampleBoundary(2), 2)
+		if !w.Due().Equal(want) {
 			t.Errorf("due at %v, want %v", w.Due(), want)
 		}
 	})
@@ -140,7 +142,8 @@ func TestWriter_SlowUploadBlocksAfterOneSegment(t *testing.T) {
 			}
 		}()
 		for _, want := range []int{2, 3} {
-			if synctest.Wait(); len(appended) != want {
+			synctest.Wait()
+			if len(appended) != want {
 				t.Errorf("appended %d segments, want %d", len(appended), want)
 			}
 			proceed <- struct{}{}

@@ -301,7 +301,7 @@ func TestEndSession_OnlyTimeoutsWithHealthyKafkaCount(t *testing.T) {
 	}
 	for i := 1; i <= maxTimeouts; i++ { // the last session with progress had the first timeout
 		err := end(healthSink{delivered: true}, fenced, false)
-		if fails := i == maxTimeouts; isRetryable(err) == fails || fails && !strings.Contains(err.Error(), "5000 bytes for topic t, after position binlog.000007") {
+		if fails := i == maxTimeouts; isRetryable(err) == fails || (fails && !strings.Contains(err.Error(), "5000 bytes for topic t, after position binlog.000007")) {
 			t.Errorf("timeout %d: got %v", i, err)
 		} else if fails && !strings.Contains(err.Error(), "Invalid Producer Epoch") {
 			t.Errorf("the error omits its cause: %v", err)

@@ -146,11 +146,11 @@ func (p *Publisher) EndSession(cfg *config.Config, err error, progressed bool, s
 	// With cdcd.transaction.oversize=split, a timeout appears as a fenced producer or a pause.
 	oversize := errors.Is(err, kafka.ErrOversize)
 	_, unresolved := errors.AsType[*kafka.ResolveError](err)
-	if w.lastSize == 0 || !oversize && !unresolved {
+	if w.lastSize == 0 || (!oversize && !unresolved) {
 		return err
 	}
 	delivered, outage := w.HealthSince(w.firstReplaced)
-	if !oversize && (outage || !delivered && w.store == nil) {
+	if !oversize && (outage || (!delivered && w.store == nil)) {
 		return err
 	}
 	// An outage of the store may also have used up the transaction's time. The next session starts

@@ -20,18 +20,22 @@ func TestUnproven_OutlastsDismissalAndRename(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.Move(from, to)
-	if r.Trust(to, serial-1); serial == 0 || r.Unproven(to) != serial || note.Verification.Of(to).Get(r) == nil {
+	r.Trust(to, serial-1)
+	if serial == 0 || r.Unproven(to) != serial || note.Verification.Of(to).Get(r) == nil {
 		t.Errorf("got the notes %v, want the serial %d", r.ListNotes(), serial)
 	}
-	if r.Complete(to, serial-1); r.Omitted(to) != serial {
+	r.Complete(to, serial-1)
+	if r.Omitted(to) != serial {
 		t.Errorf("got the notes %v, want the dismissal", r.ListNotes())
 	}
 	r.Complete(to, serial)
-	if r.Trust(to, serial); len(r.ListNotes()) != 1 {
+	r.Trust(to, serial)
+	if len(r.ListNotes()) != 1 {
 		t.Errorf("got the notes %v, want only the record", r.ListNotes())
 	}
 	r = NewRecorder(Config{})
-	if r.Distrust([]Output{to}); r.Unproven(to) == 0 {
+	r.Distrust([]Output{to})
+	if r.Unproven(to) == 0 {
 		t.Error("Distrust has no effect without a mark")
 	}
 }
@@ -68,7 +72,8 @@ func TestDismissal_KeepsNewestGuard(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if r.TrustKeys(o, between); !r.DismissedMoves(o).Keys {
+	r.TrustKeys(o, between)
+	if !r.DismissedMoves(o).Keys {
 		t.Error("a result from before the key change has lifted its guard")
 	}
 }

@@ -34,7 +34,7 @@ type topicUse struct {
 // has precedence. The caller holds r.mu.
 func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle {
 	removed := r.set.marks[Key{m.Output, Removed}].Obstacle.Remedy == ByDeletes
-	needsDeletes := traits.CanDelete && (m.Reason == Removed || m.Reason == Verify && (removed || m.Obstacle.Remedy == ByDeletes))
+	needsDeletes := traits.CanDelete && (m.Reason == Removed || (m.Reason == Verify && (removed || m.Obstacle.Remedy == ByDeletes)))
 	if needsDeletes && r.mayHaveNewKeys(m.Output, traits) { // the command would delete the old keys of existing rows
 		needsDeletes = false
 		switch {
@@ -137,7 +137,7 @@ func (r *Recorder) SetObstacles(o Output, through Serial, found map[Reason]Obsta
 	defer r.mu.Unlock()
 	for _, reason := range Reasons() {
 		old, ok := r.set.marks[Key{o, reason}]
-		if !ok || r.tables[o.Table] == nil || old.Serial > through && reason != Verify {
+		if !ok || r.tables[o.Table] == nil || (old.Serial > through && reason != Verify) {
 			continue
 		}
 		m := old

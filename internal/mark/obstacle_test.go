@@ -43,7 +43,7 @@ func TestRemedy_IsKnownFromTheStart(t *testing.T) {
 			c.Tables = []schema.ID{tableID(table)}
 			r.Add(c, "cause")
 			r.Add(Of(c.Reason, tableID(table)), "a later cause")
-			if m := r.List()[0]; m.Remedy() != want || !finalized && m.Obstacle != (Obstacle{}) {
+			if m := r.List()[0]; m.Remedy() != want || (!finalized && m.Obstacle != (Obstacle{})) {
 				t.Errorf("%s, finalized %t: got %s for %+v, want %s", table, finalized, m.Remedy(), m, want)
 			}
 		}

@@ -152,10 +152,11 @@ func (r *Recorder) Repeat(c Cause, text string, position func() string) {
 	r.mu.Lock()
 	due := slices.ContainsFunc(c.Outputs, func(o Output) bool {
 		m, pending := r.puts[Key{o, c.Reason}]
-		return !pending || !r.repeated[m.Key] || m.Snapshot != "" || m.OnlyRemoves && !c.OnlyRemoves
+		return !pending || !r.repeated[m.Key] || m.Snapshot != "" || (m.OnlyRemoves && !c.OnlyRemoves)
 	})
 	r.mu.Unlock()
-	if c.Recurs = true; due {
+	c.Recurs = true
+	if due {
 		r.Add(c.At(position()), text)
 	}
 }
@@ -341,7 +342,7 @@ func (r *Recorder) Run(ctx context.Context) {
 			r.mu.Unlock()
 			due = time.Now().Add(expiryInterval)
 			// The session reports an unavailable cluster. Before finalize, changes stay unwritten.
-			if r.Flush(ctx) != nil || r.store != nil && r.hasUnwritten() {
+			if r.Flush(ctx) != nil || (r.store != nil && r.hasUnwritten()) {
 				r.notify(false)
 			}
 		}

@@ -44,7 +44,8 @@ func (r *testRaft) UpdateMarks(_ context.Context, u Update) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if f := r.onUpdate; f != nil {
-		if r.onUpdate = nil; f() != nil {
+		r.onUpdate = nil
+		if f() != nil {
 			return errNoLeader
 		}
 	}
@@ -155,7 +156,8 @@ func TestRecorder_SurvivesLossOfEitherCopy(t *testing.T) {
 	old := g.raft.set.Clone()
 	g.commit(Of(Removed, tableID("b")))
 	written := g.topic.writes
-	if g.crash(); g.topic.reads > 0 || g.topic.writes > written {
+	g.crash()
+	if g.topic.reads > 0 || g.topic.writes > written {
 		t.Errorf("a plain restart read the backup %d times, and wrote %d pages", g.topic.reads, g.topic.writes-written)
 	}
 	for _, lose := range []func(){
@@ -165,7 +167,8 @@ func TestRecorder_SurvivesLossOfEitherCopy(t *testing.T) {
 	} {
 		lose()
 		g.crash()
-		if g.expect("a values, b removed"); g.Topics()["topic"] != "id" {
+		g.expect("a values, b removed")
+		if g.Topics()["topic"] != "id" {
 			t.Fatal("the topic's identity was lost")
 		}
 	}
@@ -203,7 +206,8 @@ func TestRecorder_RepeatedCauseDuringVerificationSurvivesCrash(t *testing.T) {
 func TestRecorder_KeepsChangesDuringAndAfterFailedWrite(t *testing.T) {
 	g := newRig(t)
 	g.raft.onUpdate = func() error { return errNoLeader }
-	if g.Add(Of(Values, tableID("a")), "first"); !errors.Is(g.Sync(t.Context()), errNoLeader) {
+	g.Add(Of(Values, tableID("a")), "first")
+	if !errors.Is(g.Sync(t.Context()), errNoLeader) {
 		t.Fatal("Sync hid the error, so the position would pass the cause")
 	}
 	g.check(g.Load(t.Context()))
@@ -212,7 +216,8 @@ func TestRecorder_KeepsChangesDuringAndAfterFailedWrite(t *testing.T) {
 		return nil
 	}
 	g.expect("a values")
-	if g.expect("a values"); g.stored()[0].Cause != "second" {
+	g.expect("a values")
+	if g.stored()[0].Cause != "second" {
 		t.Errorf("got %+v, want the second cause", g.stored())
 	}
 }
@@ -225,7 +230,8 @@ func TestRecorder_SnapshotClearsOnlyEarlierCauses(t *testing.T) {
 	g.commit(Of(Removed, tableID("a")))
 	g.BeginSnapshot(snapshot)
 	g.commit(Of(Incomplete, tableID("a")))
-	if g.crash(); g.EndSnapshot(Snapshot{Request: "other", Tables: snapshot.Tables, Covers: snapshot.Covers}) != nil {
+	g.crash()
+	if g.EndSnapshot(Snapshot{Request: "other", Tables: snapshot.Tables, Covers: snapshot.Covers}) != nil {
 		t.Error("a snapshot that began before the causes clears marks")
 	}
 	onDurable := g.EndSnapshot(snapshot)
@@ -257,7 +263,8 @@ func TestRecorder_StoresMarksAfterFinalize(t *testing.T) {
 	g := newRig(t)
 	g.raft.level3 = true
 	g.commit(Of(Values, tableID("a")))
-	if g.expect(""); g.topic.writes > 0 {
+	g.expect("")
+	if g.topic.writes > 0 {
 		t.Error("the backup was written before finalize")
 	}
 	g.raft.level3 = false
@@ -279,7 +286,8 @@ func TestRecorder_ManyMarksAddNothingToCommit(t *testing.T) {
 	if len(g.stored()) != len(tables) || g.raft.writes > writes || g.topic.writes > pages || len(g.topic.stamp) != len(stamp) {
 		t.Errorf("with %d marks, a commit had %d raft writes, %d pages and the stamp %s", len(g.stored()), g.raft.writes-writes, g.topic.writes-pages, g.topic.stamp)
 	}
-	if g.commit(Of(Values, tables[0].ID)); g.topic.writes != pages+1 {
+	g.commit(Of(Values, tables[0].ID))
+	if g.topic.writes != pages+1 {
 		t.Errorf("one more mark wrote %d pages, want 1", g.topic.writes-pages)
 	}
 }
@@ -294,7 +302,8 @@ func TestRecorder_BoundsMarksOfDroppedTables(t *testing.T) {
 			g.SetTable(tableID(fmt.Sprint("t", i)), nil)
 			virtual.Sleep(time.Microsecond) // the oldest five are evicted
 		}
-		if virtual.Sleep(time.Second); len(g.stored()) != maxDropped+2 {
+		virtual.Sleep(time.Second)
+		if len(g.stored()) != maxDropped+2 {
 			t.Errorf("got %d marks, want %d", len(g.stored()), maxDropped+2)
 		}
 		g.SetTable(tableID("a"), nil)
@@ -328,7 +337,8 @@ func TestRecorder_NotesSurviveLossOfRaft(t *testing.T) {
 	note.HidingRules.Set(g, "value")
 	g.expect("")
 	g.raft.set = Set{}
-	if g.crash(); note.HidingRules.Get(g) != "value" || len(g.Topics()) > 0 {
+	g.crash()
+	if note.HidingRules.Get(g) != "value" || len(g.Topics()) > 0 {
 		t.Errorf("got the notes %v and the topics %v", g.ListNotes(), g.Topics())
 	}
 }

@@ -52,7 +52,8 @@ func newStorage(store Store) *storage {
 func (s *storage) put(m Mark, urgent bool) {
 	s.set.Apply(Update{Put: []Mark{m}})
 	_, pending := s.puts[m.Key]
-	if s.puts[m.Key] = s.set.marks[m.Key]; urgent || !pending {
+	s.puts[m.Key] = s.set.marks[m.Key]
+	if urgent || !pending {
 		s.notify(urgent)
 	}
 }
@@ -200,13 +201,15 @@ func (s *storage) Attach(ctx context.Context, b Backup, stamp string) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.backup, s.sums, s.reloaded = b, (pageSums{}), true; b == nil {
+	s.backup, s.sums, s.reloaded = b, (pageSums{}), true
+	if b == nil {
 		return nil
 	}
 	s.restore(lost)
 	note.RestoredBackup.Delete(s.locked())
 	s.set.backup = max(s.set.backup, version)
-	if s.sums.update(encodePages(&s.set, nil)); s.sums.total() == sum {
+	s.sums.update(encodePages(&s.set, nil))
+	if s.sums.total() == sum {
 		return nil
 	}
 	for i := range s.sums { // the content of each page is unknown, unless all are empty
@@ -290,7 +293,8 @@ func (s *storage) beginWrite() *batch {
 	case b.update.Len() > 0:
 		b.pages = encodePages(&s.set, &b.update)
 	}
-	if b.sums.update(b.pages); len(b.pages) > 0 {
+	b.sums.update(b.pages)
+	if len(b.pages) > 0 {
 		b.update.Backup = s.set.backup.next(time.Now())
 	}
 	return b

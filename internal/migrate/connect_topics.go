@@ -109,7 +109,7 @@ func (t connectTopic) readStatus(ctx context.Context, name string) (connector, t
 	seen := map[*storedStatus]location{}
 	err = t.scan(ctx, func(partition int, r *kafka.ConsumedRecord) error {
 		s := byKey[string(r.Key)]
-		if s == nil || seen[s].partition != partition && r.Timestamp < seen[s].millis {
+		if s == nil || (seen[s].partition != partition && r.Timestamp < seen[s].millis) {
 			return nil
 		}
 		seen[s] = location{partition, r.Timestamp}

@@ -117,7 +117,7 @@ func (d *database) readBacklog(ctx context.Context, from offset) (b backlog, err
 		case groups == 1 && from.followsStatement(g):
 			needsStart = true
 			return nil
-		case groups == 1 && (from.Row > 0 || from.Event > 1 || g.Txn.File == from.File && g.Txn.Pos < from.Pos):
+		case groups == 1 && (from.Row > 0 || from.Event > 1 || (g.Txn.File == from.File && g.Txn.Pos < from.Pos)):
 			b.repeated = new(*g.Txn)
 		case groups == 2:
 			b.repeatedEnd = event.Position{File: g.Txn.File, Offset: g.Txn.Pos}
@@ -131,7 +131,7 @@ func (d *database) readBacklog(ctx context.Context, from offset) (b backlog, err
 			}
 		}
 		prepared[g.Prepares] = true
-		b.resolvesXA = b.resolvesXA || g.Resolves != "" && !prepared[g.Resolves]
+		b.resolvesXA = b.resolvesXA || (g.Resolves != "" && !prepared[g.Resolves])
 		delete(prepared, g.Resolves)
 		return nil
 	})

@@ -39,7 +39,7 @@ func TestExport_Load(t *testing.T) {
 		}
 		worker, err := e.Load(worker)
 		got := fmt.Sprint(map[string]string(worker), err)
-		if !strings.Contains(got, c.want) || strings.Contains(got, "hunter2") || err == nil && e.list()["shop"].Info.Config["name"] != "shop" {
+		if !strings.Contains(got, c.want) || strings.Contains(got, "hunter2") || (err == nil && e.list()["shop"].Info.Config["name"] != "shop") {
 			t.Errorf("%s: got %s, want %s", c.text, got, c.want)
 		}
 	}

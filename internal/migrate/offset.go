@@ -51,7 +51,7 @@ func (o offset) isZero() bool { return o.File == "" && o.GTIDs == "" }
 
 func (o offset) inSnapshot() bool {
 	kind := strings.ToUpper(fmt.Sprint(o.Snapshot))
-	return o.Incremental != "" || o.Snapshot != nil && kind != "FALSE" && kind != "INCREMENTAL" && !o.SnapshotCompleted
+	return o.Incremental != "" || (o.Snapshot != nil && kind != "FALSE" && kind != "INCREMENTAL" && !o.SnapshotCompleted)
 }
 
 func (o offset) position(flavor event.Flavor) event.Position {

@@ -96,7 +96,8 @@ func (m *move) observe(ctx context.Context) error {
 	if err := errors.Join(m.origin.refresh(ctx), m.target.observe(ctx, unassigned, "RESTARTING")); err != nil {
 		return err
 	}
-	switch m.prefix = property.TopicPrefix(m.source.config); {
+	m.prefix = property.TopicPrefix(m.source.config)
+	switch {
 	case m.source.config == nil:
 		return fmt.Errorf("%s has no connector with this name; check the spelling", m.source.label)
 	case m.source.isLoading():
@@ -147,7 +148,8 @@ func (m *move) convertConfig(context.Context) error {
 
 func (m *move) applyOverrides(props property.Map) {
 	for name, value := range m.Set {
-		if props[name] = value; value == "" {
+		props[name] = value
+		if value == "" {
 			delete(props, name)
 		}
 	}

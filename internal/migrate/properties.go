@@ -80,7 +80,7 @@ func namesWithReferences(props property.Map) []string {
 func findMasked(props property.Map) string {
 	for _, name := range slices.Sorted(maps.Keys(props)) {
 		value := props[name]
-		if len(value) >= len(mask) && strings.Trim(value, "*") == "" && !strings.HasSuffix(name, ".replacement") || value == "[hidden]" || strings.Contains(name, mask) {
+		if (len(value) >= len(mask) && strings.Trim(value, "*") == "" && !strings.HasSuffix(name, ".replacement")) || value == "[hidden]" || strings.Contains(name, mask) {
 			return property.PublicName(name)
 		}
 	}

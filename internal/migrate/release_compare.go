@@ -31,7 +31,7 @@ type remainingChange struct {
 }
 
 func (c *comparison) applies(row releaseChange) bool {
-	return row.since == release{} || !c.debezium.before(row.from) && c.debezium.before(row.since) != c.cdcd.before(row.since)
+	return row.since == release{} || (!c.debezium.before(row.from) && c.debezium.before(row.since) != c.cdcd.before(row.since))
 }
 
 // describe returns a sentence about the row for the connector or transform with this prefix.
@@ -141,7 +141,8 @@ func (m *move) reportRemaining(columns []tableColumn) error {
 		if change.column != nil {
 			var keys, others []string
 			for _, c := range columns {
-				switch name := c.table.ID.String() + "." + c.Name; {
+				name := c.table.ID.String() + "." + c.Name
+				switch {
 				case !change.column(change.options, c):
 				case c.inKey:
 					keys = append(keys, name+" (key)")
@@ -155,7 +156,7 @@ func (m *move) reportRemaining(columns []tableColumn) error {
 			inKey = len(keys) > 0
 			text += ": " + message.List(append(keys, others...), maxNamed)
 		}
-		blocks := change.impact == rowImpact || change.impact == keyImpact && inKey
+		blocks := change.impact == rowImpact || (change.impact == keyImpact && inKey)
 		if change.impact == schemaImpact && inKey && keysIncludeSchema(m.config) {
 			blocks, text = true, text+"; keys include their schema, so rows would get new keys and partitions"
 		}

@@ -66,7 +66,8 @@ func TestCarryOver_KeepsMariaDBEncrypted(t *testing.T) {
 		g, _ := newReleaseMigration(t, debezium, false, "")
 		m := g.newMove("shop")
 		m.config, m.debezium = parsePairs("connector.class=MariaDbConnector topic.prefix=p"), parseRelease(debezium)
-		if m.carryOver(); m.config["database.ssl.mode"] != want {
+		m.carryOver()
+		if m.config["database.ssl.mode"] != want {
 			t.Errorf("%s: got %v", debezium, m.config)
 		}
 	}
@@ -158,7 +159,8 @@ func TestReportRemaining(t *testing.T) {
 			columns := listColumns(tracker.Tables(), &cfg.Format, m.config)
 			err = m.reportRemaining(columns)
 			fmt.Fprintln(out, err)
-			if checkReport(t, out, c.want); (err != nil) != c.blocks {
+			checkReport(t, out, c.want)
+			if (err != nil) != c.blocks {
 				t.Errorf("got %v", err)
 			}
 			g.AllowRecordChanges = true

@@ -221,7 +221,7 @@ func carryDeleteHandling(o options) bool {
 		}
 	}
 	o.remove(oldDeleteMode, dropTombstones)
-	if mode != "" || c.toDebezium && debeziumReadsOld {
+	if mode != "" || (c.toDebezium && debeziumReadsOld) {
 		o.set(deleteMode, cmp.Or(mode, "tombstone"))
 	}
 	return mode != "delete-to-tombstone" || !debeziumReadsOld

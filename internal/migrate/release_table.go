@@ -142,7 +142,7 @@ func transformChanges() []releaseChange {
 			since: release{2, 3}, class: routerClass, text: "drops the first digit of the topic from Avro schema names", impact: schemaImpact,
 			when: func(o options) bool {
 				topic := o.get("topic.replacement")
-				return o.is(schemaNames, "avro") && (startsWithDigit(topic) || strings.HasPrefix(topic, "$") && startsWithDigit(o.comparison.prefix))
+				return o.is(schemaNames, "avro") && (startsWithDigit(topic) || (strings.HasPrefix(topic, "$") && startsWithDigit(o.comparison.prefix)))
 			},
 		},
 		{since: release{3, 5, 1}, class: routerClass, text: "replaces NULL with the column's default"},

@@ -62,9 +62,9 @@ func (c client) call(ctx context.Context, method, path string, body, result any)
 
 func isRebalancing(err error) bool {
 	p, ok := errors.AsType[*connect.Problem](err)
-	return ok && (p.Code == http.StatusConflict && !strings.Contains(p.Message, "already exists") ||
+	return ok && ((p.Code == http.StatusConflict && !strings.Contains(p.Message, "already exists")) ||
 		p.Code == http.StatusServiceUnavailable ||
-		p.Code == http.StatusInternalServerError && strings.Contains(p.Message, "rebalance"))
+		(p.Code == http.StatusInternalServerError && strings.Contains(p.Message, "rebalance")))
 }
 
 func hasCode(err error, code int) bool {

@@ -68,7 +68,8 @@ func Continue(n Need, s *Facts, archived event.Position) (v Verdict, _ error) {
 		return v, err
 	}
 	v.findMissing(n, s, read.Before, seen)
-	if v.findLost(n, s, from); !v.Lost.Empty() && archived.GTIDs != nil {
+	v.findLost(n, s, from)
+	if !v.Lost.Empty() && archived.GTIDs != nil {
 		v.Outcome = ViaArchive
 		v.findLost(n, s, archiveEnd)
 	}
@@ -105,7 +106,8 @@ func (v *Verdict) findMissing(n Need, s *Facts, read, seen Set) {
 	v.Unlogged = v.Start.Union(seen.Select(n.Required)).Without(s.Logged).Without(foreignHarmless)
 	// Having applied a transaction is not enough: the binlog must have reached it, or a dump would skip
 	// its successors. An excluded source needs only that, because MariaDB requires its domain.
-	if v.Missing = s.End.Unreached(v.Unlogged); n.Verified {
+	v.Missing = s.End.Unreached(v.Unlogged)
+	if n.Verified {
 		return // a replayed GTID may have lowered its source in s.Logged
 	}
 	required := v.Unlogged.Select(n.Required)

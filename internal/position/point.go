@@ -19,7 +19,8 @@ type Point struct {
 
 // Parse parses the GTIDs of a position, if it has any.
 func Parse(pos event.Position) (p Point, err error) {
-	switch p.Position = pos; {
+	p.Position = pos
+	switch {
 	case pos.GTIDs == nil:
 	case pos.Flavor == event.MariaDB:
 		p.Before.maria, err = gtid.ParseMariaDBSet(pos.GTIDs.String())
@@ -68,7 +69,7 @@ func (p Point) UnreadBefore(file Point, logged Set) Set {
 	return p.unread(file.Before, func(last, g gtid.MariaDB) bool {
 		listed := file.State.last(last)
 		mayBeInBackup := listed == 0 && last.Seq < g.Seq // a backup names only the last server
-		return bySequence(last, g) || file.State.hasDomain(g) && !mayBeInBackup && listed < last.Seq && last.Seq <= logged.last(last)
+		return bySequence(last, g) || (file.State.hasDomain(g) && !mayBeInBackup && listed < last.Seq && last.Seq <= logged.last(last))
 	})
 }
 
@@ -119,7 +120,8 @@ func CompareOffsets(file string, offset uint64, otherFile string, otherOffset ui
 
 // Join returns the point after the transactions of both p and q. It has no file.
 func (p Point) Join(q Point) Point {
-	if p.File, p.Offset = "", 0; !p.SharesGTIDs(q) {
+	p.File, p.Offset = "", 0
+	if !p.SharesGTIDs(q) {
 		return p
 	}
 	domains := gtid.MariaDBSet(p.Before.maria)

@@ -39,7 +39,7 @@ func (p *progress) add(c note.Checkpoint) {
 	if c.Version >= last+minVersions {
 		p.Checkpoints = append(p.Checkpoints, c)
 	}
-	for len(p.Checkpoints) > maxCheckpoints || len(p.Checkpoints) > 2 && p.size() > maxNoteBytes {
+	for len(p.Checkpoints) > maxCheckpoints || (len(p.Checkpoints) > 2 && p.size() > maxNoteBytes) {
 		p.removeDensest()
 	}
 }

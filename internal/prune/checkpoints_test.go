@@ -64,7 +64,8 @@ func TestProgress_FollowsRetention(t *testing.T) {
 			t.Fatalf("hour %d: version %d has expired, with %d checkpoints", hour, p.Expired, len(p.Checkpoints))
 		}
 	}
-	if p.add(note.Checkpoint{Version: 1}); p.Expired != 0 || len(p.Checkpoints) > 0 {
+	p.add(note.Checkpoint{Version: 1})
+	if p.Expired != 0 || len(p.Checkpoints) > 0 {
 		t.Errorf("after a return to version 1: %+v", p)
 	}
 	for i := range schema.Version(9) {

@@ -66,7 +66,8 @@ func newSelection(history []*schema.Table) selection {
 		if t.From != "" {
 			continue
 		}
-		if s.newest[t.ID] = t; s.first[t.ID] == nil && exists(t) {
+		s.newest[t.ID] = t
+		if s.first[t.ID] == nil && exists(t) {
 			s.first[t.ID] = t
 		}
 	}
@@ -81,7 +82,7 @@ func exists(t *schema.Table) bool { return !t.Dropped || t.Unread != "" || t.Com
 func (s selection) keepCurrent() {
 	settings := map[schema.ID]int{}
 	for _, t := range slices.Backward(s.history) {
-		needed := t.From != "" || s.newest[t.ID] == t && exists(t)
+		needed := t.From != "" || (s.newest[t.ID] == t && exists(t))
 		if hide.IsEntry(t) {
 			needed = s.newest[t.ID] == t && t.Lineage != ""
 		} else if t.ID.Database == "" && t.ID.Name != "" && t.Pruned == 0 {

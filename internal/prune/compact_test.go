@@ -59,7 +59,7 @@ func TestCompact_EachVersionIsExactOrRefused(t *testing.T) {
 			pruned = append(compact(old, later, func(id schema.ID) bool { return id.Name < "t2" }), later...)
 			for v := range b.tracker.Version() + 1 {
 				want, _ := restore(b.history, v)
-				if got, err := restore(pruned, v); Floor(pruned) != floor || err != nil && v >= floor || err == nil && !reflect.DeepEqual(got, want) {
+				if got, err := restore(pruned, v); Floor(pruned) != floor || (err != nil && v >= floor) || (err == nil && !reflect.DeepEqual(got, want)) {
 					t.Fatalf("seed %d, floor %d: version %d is %v, %v; want %v", seed, floor, v, got, err, want)
 				}
 			}

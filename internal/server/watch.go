@@ -62,7 +62,8 @@ func (w *Watch) connectOthers(ctx context.Context) iter.Seq2[source.Endpoint, *s
 				continue
 			}
 			more := yield(e, conn)
-			if _ = conn.Quit(); !more {
+			_ = conn.Quit()
+			if !more {
 				return
 			}
 		}

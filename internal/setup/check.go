@@ -96,7 +96,8 @@ func (p *plan) checkTables(cfg config.Config, r *Result) {
 	var ids []schema.ID
 	for _, t := range p.db.tables {
 		r.Rows, r.Bytes = r.Rows+t.rows, r.Bytes+t.bytes
-		if ids = append(ids, t.ID); len(t.Key) == 0 {
+		ids = append(ids, t.ID)
+		if len(t.Key) == 0 {
 			keyless = append(keyless, t.ID.String())
 		}
 	}

@@ -35,7 +35,7 @@ func parseRegistry(text string) (r registry, _ error) {
 		return r, nil
 	}
 	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.RawQuery+u.Fragment != "" || strings.Contains(u.Path, "@") {
+	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.RawQuery+u.Fragment != "" || strings.Contains(u.Path, "@") {
 		return r, errors.New("--registry must look like http://host:port or https://user:password@host, with a percent-encoded password")
 	}
 	if u.User != nil {

@@ -68,7 +68,7 @@ func (p *plan) renderSecrets() (refs secrets, files []file, err error) {
 		return "${file:" + filepath.Join(dir, p.name+extension) + "}"
 	}
 	refs.password = p.req.Password
-	if !reference.MatchString(refs.password) || p.req.Image != "" && localReference.MatchString(refs.password) {
+	if !reference.MatchString(refs.password) || (p.req.Image != "" && localReference.MatchString(refs.password)) {
 		refs.password = store(".mysql.secret", "MYSQL_PASSWORD", p.password)
 	}
 	refs.registry = store(".registry.secret", "REGISTRY_LOGIN", p.registry.login)

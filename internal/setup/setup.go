@@ -183,7 +183,8 @@ func inspect(ctx context.Context, req Request) (_ *plan, err error) {
 
 // parseConnector parses properties, and adds the password, which may resemble a reference.
 func (p *plan) parseConnector(props map[string]string) (config.Config, []property.Warning, error) {
-	if props = maps.Clone(props); p.password != "" {
+	props = maps.Clone(props)
+	if p.password != "" {
 		props["database.password"] = "set"
 	}
 	cfg, warnings, err := p.node.ConnectorWorker().ParseConfig(cmp.Or(p.name, "init"), props)

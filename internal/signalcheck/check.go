@@ -41,7 +41,7 @@ func check(ctx context.Context, cfg config.Config, tables []*schema.Table, a sig
 		return "", err
 	}
 	tables = slices.DeleteFunc(slices.Clone(tables), func(t *schema.Table) bool {
-		return !t.IsTable() || t.Dropped && t.Unread == "" || !cfg.Filter.Table(t.ID)
+		return !t.IsTable() || (t.Dropped && t.Unread == "") || !cfg.Filter.Table(t.ID)
 	})
 	groups, err := matchTables(ctx, a.Collections, tables)
 	if err != nil {
@@ -67,7 +67,8 @@ func matchTables(ctx context.Context, patterns []signal.Collection, tables []*sc
 			if err != nil {
 				return nil, err
 			}
-			if used = used || ok; ok && !matched[t] {
+			used = used || ok
+			if ok && !matched[t] {
 				group, matched[t] = append(group, t), true
 			}
 		}

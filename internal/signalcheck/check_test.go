@@ -58,7 +58,7 @@ func (f *fixture) expect(data map[string]any, want string) {
 		f.t.Fatal(err)
 	}
 	_, err = Check(f.t.Context(), f.cfg, f.tables, s.Action.(signal.Execute))
-	if (err == nil) != (want == "") || err != nil && (!strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cret")) {
+	if (err == nil) != (want == "") || (err != nil && (!strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cret"))) {
 		f.t.Errorf("%.200s: got %v, want %q", text, err, want)
 	}
 }

@@ -126,7 +126,8 @@ func (p *parser) parseSelect() {
 	if p.accept("LIMIT") && !p.acceptLiteral() {
 		p.fail(errSyntax)
 	}
-	if p.accept(";"); p.token.kind != end {
+	p.accept(";")
+	if p.token.kind != end {
 		p.fail(errSelect)
 	}
 }
@@ -207,7 +208,7 @@ func (p *parser) parseList() {
 // parseQualifiedName returns the parts of a name, or nil if there is none.
 func (p *parser) parseQualifiedName() (parts []string) {
 	for more := true; more; more = p.accept(".") {
-		if p.token.kind != word && p.token.kind != quotedName || p.token.text == "" {
+		if (p.token.kind != word && p.token.kind != quotedName) || p.token.text == "" {
 			return nil
 		}
 		parts = append(parts, p.token.text)

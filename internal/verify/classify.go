@@ -130,7 +130,7 @@ func (c *circumstances) classifyValues(o *observation) verdict {
 // mayHaveExpired reports whether retention may have deleted records. Compaction also advances the
 // start offsets, but it keeps the last record of each key.
 func mayHaveExpired(info topic.Info) bool {
-	unlimited := !strings.Contains(info.Policy, "delete") || info.Retention < 0 && info.RetentionBytes < 0
+	unlimited := !strings.Contains(info.Policy, "delete") || (info.Retention < 0 && info.RetentionBytes < 0)
 	onlyCompacted := strings.Contains(info.Policy, "compact") && unlimited
 	return cmp.Or(info.Start...) > 0 && !onlyCompacted
 }

@@ -14,7 +14,8 @@ func TestClassify_Circumstances(t *testing.T) {
 	observed := func(r *row, result compare.Outcome, records ...record) *observation {
 		o := &observation{before: candidate{settled: true, hasRow: r != nil}, row: r, result: compare.Result{Outcome: result}}
 		for _, last := range records {
-			if o.before.last = append(o.before.last, last.recordDigest); last.live() {
+			o.before.last = append(o.before.last, last.recordDigest)
+			if last.live() {
 				o.live = append(o.live, &last)
 			}
 		}

@@ -32,7 +32,7 @@ func (r *outputRun) addCollisions(ctx context.Context) error {
 	if suspects := r.scanned.Collisions.Suspects; len(suspects) > 0 {
 		err := r.table.readKeys(ctx, suspects, func(found *row) error {
 			other, known := seen[found.key]
-			confirmed, seen[found.key] = confirmed || known && !bytes.Equal(other, found.lookup), bytes.Clone(found.lookup)
+			confirmed, seen[found.key] = confirmed || (known && !bytes.Equal(other, found.lookup)), bytes.Clone(found.lookup)
 			return nil
 		})
 		if err != nil {

@@ -41,7 +41,8 @@ func (c *comparison) rereadDuplicates(ctx context.Context, candidates, found *sp
 		})
 	}
 	err = c.merge(ctx, Rechecking, func(entry []byte) error {
-		if batch[parseLocation(entry)] = bytes.Clone(entry[locationSize:]); len(batch) < maxBatchKeys {
+		batch[parseLocation(entry)] = bytes.Clone(entry[locationSize:])
+		if len(batch) < maxBatchKeys {
 			return nil
 		}
 		return flush()

@@ -20,7 +20,8 @@ type sparseTopic struct {
 func (s *sparseTopic) read(_ context.Context, from, to topic.Offsets, visit func(*record) error) (err error) {
 	for p := range to {
 		for offset := from[p]; offset < to[p] && err == nil; offset++ {
-			if s.visited++; s.hasRecord(offset) {
+			s.visited++
+			if s.hasRecord(offset) {
 				err = visit(&record{recordDigest: recordDigest{kind: compare.Live}})
 			}
 		}

@@ -67,7 +67,7 @@ func (h *history) addRecord(r recordDigest) {
 	}
 	recent := !r.precedes(h.ends[h.row.ends])
 	h.last[i] = r
-	h.agreed[i] = agrees || recent && h.agreed[i]
+	h.agreed[i] = agrees || (recent && h.agreed[i])
 	h.changed = h.changed || recent
 }
 

@@ -66,7 +66,7 @@ func (c *comparison) join(ctx context.Context, in joinInput, candidates *spill.S
 		if !in.recheck && slices.ContainsFunc(h.last, holdsRow) {
 			c.scanned.LiveKeys++
 		}
-		if h.correct() || in.recheck && !h.rechecked {
+		if h.correct() || (in.recheck && !h.rechecked) {
 			return nil
 		}
 		return out.write(h.append(out.buf[:0]))

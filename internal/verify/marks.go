@@ -205,7 +205,7 @@ func (v *verifier) reportRemaining(remaining status.MarkList) {
 	for _, m := range slices.Concat(remaining.Marks, remaining.Unverified) {
 		switch result := results[outputIDOf(m.Output)]; {
 		case len(v.Tables) > 0 && !slices.Contains(v.Tables, m.Output.Table.String()):
-		case result == nil && (v.Marked && !m.Reason.IsDamage() || v.Unverified && m.Reason.IsDamage()):
+		case result == nil && ((v.Marked && !m.Reason.IsDamage()) || (v.Unverified && m.Reason.IsDamage())):
 		case m.Unverifiable != "":
 			v.reportMark(m.Key, m.Unverifiable+"; to clear it, run "+listCommands(m))
 		case result != nil:

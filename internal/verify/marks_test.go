@@ -79,7 +79,8 @@ func TestUpdateMarks_RefusalKeepsTheExitCode(t *testing.T) {
 			result := &Result{Counts: Counts{Extra: 1}, situation: decide.Situation{Found: decide.Counts{decide.Extra: 1}}}
 			v := &verifier{Options: Options{Daemon: refusingDaemon{listErr: listErr}, Timeout: time.Minute}, tasks: []task{{result: result}}, report: Report{Results: []*Result{result}}}
 			check(t, v.takeCheckpoint(t.Context()))
-			if v.updateMarks(t.Context()); ExitCode(&v.report) != ExitDifferent || (v.report.MarksError != "") != (listErr == nil) {
+			v.updateMarks(t.Context())
+			if ExitCode(&v.report) != ExitDifferent || (v.report.MarksError != "") != (listErr == nil) {
 				t.Errorf("%v: got %+v", listErr, v.report)
 			}
 		})

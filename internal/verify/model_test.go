@@ -49,7 +49,8 @@ func modelKey(id int, alias bool) keyHash { return md5.Sum([]byte{byte(id), bool
 
 func modelRecord(id int, value uint64) record {
 	r := record{key: modelKey(id, false), raw: &topic.Record{Key: []byte{byte(id)}}}
-	if r.Partition, r.value, r.kind = int32(id%modelPartitions), value, compare.Live; value == 0 {
+	r.Partition, r.value, r.kind = int32(id%modelPartitions), value, compare.Live
+	if value == 0 {
 		r.kind = compare.Deleted
 	}
 	return r
@@ -101,7 +102,8 @@ func (m *model) step(read func() error) error {
 	if m.random.IntN(3) == 0 {
 		m.publish(m.random.IntN(len(m.binlog) + 1))
 	}
-	if p := m.random.IntN(modelPartitions); m.compacts {
+	p := m.random.IntN(modelPartitions)
+	if m.compacts {
 		m.compact(p, max(0, len(m.log[p])-m.random.IntN(3)))
 	}
 	if m.failAfter--; m.failAfter == 0 {

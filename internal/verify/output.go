@@ -139,7 +139,8 @@ func (r *outputRun) findHidden(ctx context.Context, o *observation) (err error) 
 			o.hidden, err = r.topic.comparer.FindHidden(ctx, last.raw)
 		}
 	}
-	switch t := &r.result.situation.Topic; {
+	t := &r.result.situation.Topic
+	switch {
 	case o.hidden.Outcome == compare.Equal && (o.row != nil || len(o.rowRecords()) == len(o.live)):
 	case o.filtered:
 		t.HiddenFiltered++
@@ -203,7 +204,8 @@ func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
 	} else {
 		r.result.Unlisted++
 	}
-	if r.result.situation.Found[v.class]++; !decide.Writable.Has(v.class) {
+	r.result.situation.Found[v.class]++
+	if !decide.Writable.Has(v.class) {
 		return nil
 	}
 	// The row can be deleted before the repair, so a record is always sent with its own key.
@@ -227,7 +229,8 @@ func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
 // they cannot displace other unknown keys from the report.
 func (r *outputRun) countFinding(v verdict) int64 {
 	count := r.result.Counts.counter(v.outcome)
-	switch *count++; {
+	*count++
+	switch {
 	case v.outcome != Unknown:
 		return *count
 	case r.output.RepairExcluded && v.class == decide.Retained:
@@ -247,7 +250,7 @@ func (r *outputRun) noteTarget(last *record, class decide.Class) {
 	if written := time.UnixMilli(last.raw.Timestamp); oldest.IsZero() || written.Before(*oldest) {
 		*oldest = written
 	}
-	*unreadable = *unreadable || last.kind == compare.Unreadable && last.raw.Unresolved == ""
+	*unreadable = *unreadable || (last.kind == compare.Unreadable && last.raw.Unresolved == "")
 }
 
 func (r *outputRun) describeFinding(ctx context.Context, o *observation, v verdict) Finding {

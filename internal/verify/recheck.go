@@ -139,7 +139,7 @@ func (r *round) decideBatch(ctx context.Context, batch []*observation) error {
 
 // addCandidate adds the entries of a candidate to this round's join.
 func (r *round) addCandidate(o *observation) error {
-	r.needsScan = r.needsScan || o.lookup == nil && len(o.live) > 0
+	r.needsScan = r.needsScan || (o.lookup == nil && len(o.live) > 0)
 	if o.row != nil {
 		if err := r.addRow(o.row); err != nil {
 			return err
@@ -197,7 +197,7 @@ func (r *round) scanForCandidates(ctx context.Context) error {
 	for {
 		after, err = r.table.readRange(ctx, after, func(found *row) error {
 			r.meter.done.Add(1)
-			if found.rejection != nil || !r.filter.mayContain(found.key) && !r.filter.mayContain(found.snapshotKey) {
+			if found.rejection != nil || (!r.filter.mayContain(found.key) && !r.filter.mayContain(found.snapshotKey)) {
 				return nil
 			}
 			return r.addRow(found)

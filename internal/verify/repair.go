@@ -38,7 +38,7 @@ func (v *verifier) repairTask(ctx context.Context, t task) (err error) {
 	queue := &repairQueue{send: v.sendRepair, decision: before.Decision, limit: before.Repairable, remaining: before.situation.Found}
 	queue.unattended, queue.deleteOnly, queue.legacy = v.Unattended != nil, v.DeleteExtra, v.checkpoint.marks == nil
 	defer func() {
-		if queue.written == 0 || err == nil && t.result.Skipped == "" {
+		if queue.written == 0 || (err == nil && t.result.Skipped == "") {
 			return
 		}
 		written := min(queue.written, before.Repairable)
@@ -63,7 +63,7 @@ func (v *verifier) repairTask(ctx context.Context, t task) (err error) {
 	t.result.Repaired = min(queue.written, max(0, found-t.result.Counts.Total()))
 	t.result.rewritten = t.result.staysIncomparable(&before, queue.written)
 	// A key that has no refusal was skipped, as during a long transaction.
-	t.result.transient = t.result.transient || t.result.Repairable > 0 && (queue.refusal == "" || queue.transient)
+	t.result.transient = t.result.transient || (t.result.Repairable > 0 && (queue.refusal == "" || queue.transient))
 	t.result.rejection, t.result.RepairRefused = queue.refusal, cmp.Or(queue.refusal, t.result.RepairRefused)
 	return nil
 }
@@ -118,7 +118,7 @@ type repairQueue struct {
 
 // add queues a key. The connector overwrites or deletes its live records.
 func (q *repairQueue) add(ctx context.Context, output *compare.Output, key rows.Key, live []*record, class decide.Class) error {
-	if q.remaining[class]--; !q.decision.Selected.Has(class) || q.limit == 0 || q.unattended && q.remaining[class] < 0 {
+	if q.remaining[class]--; !q.decision.Selected.Has(class) || q.limit == 0 || (q.unattended && q.remaining[class] < 0) {
 		return nil
 	}
 	q.limit--
@@ -134,7 +134,7 @@ func (q *repairQueue) add(ctx context.Context, output *compare.Output, key rows.
 	}
 	// The row may be purged before the connector rereads it. The repair's delete could then pass a
 	// filter that dropped the real one.
-	keeps := !extra && (q.unattended || output.RepairExcluded || (output.ExtraUnknown != "" || output.Filtered) && !q.legacy)
+	keeps := !extra && (q.unattended || output.RepairExcluded || ((output.ExtraUnknown != "" || output.Filtered) && !q.legacy))
 	for _, r := range live {
 		record := &repair.Record{Key: r.raw.Key, Partition: r.Partition}
 		if err := q.addKey(ctx, request, repair.Key{Tuples: tuples, Record: record, Before: r.oldRow, KeepsRecord: keeps && r.kind != compare.Revealing}); err != nil {

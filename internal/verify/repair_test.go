@@ -23,7 +23,8 @@ func TestRepairQueue_ShrinksSlowRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		v := &verifier{Options: Options{Daemon: slowDaemon{}, Timeout: time.Minute}}
 		q := &repairQueue{send: v.sendRepair}
-		if check(t, q.sendKeys(t.Context(), repair.Request{Keys: make([]repair.Key, repair.MaxKeys)})); q.written != repair.MaxKeys {
+		check(t, q.sendKeys(t.Context(), repair.Request{Keys: make([]repair.Key, repair.MaxKeys)}))
+		if q.written != repair.MaxKeys {
 			t.Errorf("wrote %d keys", q.written)
 		}
 	})

@@ -248,7 +248,7 @@ func ExitCode(reports ...*Report) int {
 			c := r.Counts
 			compared = compared || r.Skipped == ""
 			different = different || c.Missing+c.Extra+c.Different+c.Duplicate > 0
-			unknown = unknown || c.Unknown > r.Retained && !cleared || r.Skipped != "" && !r.Ignored
+			unknown = unknown || (c.Unknown > r.Retained && !cleared) || (r.Skipped != "" && !r.Ignored)
 			outdated = outdated || c.Outdated > 0
 		}
 	}

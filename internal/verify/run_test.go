@@ -75,7 +75,8 @@ func TestRepairQueue_SplitsAndResends(t *testing.T) {
 	for size := range 2500 {
 		check(t, q.addKey(t.Context(), repair.Request{}, repair.Key{Record: &repair.Record{Key: make([]byte, size*3/2)}}))
 	}
-	if check(t, q.flush(t.Context())); q.written != 2499 {
+	check(t, q.flush(t.Context()))
+	if q.written != 2499 {
 		t.Errorf("wrote %d keys, want all but the one that is always skipped", q.written)
 	}
 }

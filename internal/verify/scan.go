@@ -72,7 +72,8 @@ type scanState struct {
 func (c *comparison) findCandidates(ctx context.Context) (*spill.Sorter, error) {
 	state := &c.scanned
 	candidates, complete, err := c.openSorter("-candidates", state)
-	if state.resumed = complete; err == nil && !complete {
+	state.resumed = complete
+	if err == nil && !complete {
 		err = c.scanAndJoin(ctx, state, candidates)
 	}
 	if err != nil {
@@ -194,7 +195,8 @@ func (c *comparison) scanRange(ctx context.Context, state *tableState, out *scan
 	next, err := c.table.readRange(ctx, after, func(r *row) error {
 		count++
 		if r.rejection != nil {
-			if keyless++; len(rejections) < c.maxRejections {
+			keyless++
+			if len(rejections) < c.maxRejections {
 				rejections = append(rejections, *r.rejection)
 			}
 			return nil

@@ -106,8 +106,8 @@ func (r *outputRun) loadCascades(ctx context.Context) error {
 		if slices.ContainsFunc(keys, isChild) {
 			r.facts.cascaded = append(r.facts.cascaded, c.Name)
 		}
-		toKey = toKey || slices.ContainsFunc(r.output.Key, func(f rows.KeyField) bool { return f.Column == i }) &&
-			slices.ContainsFunc(keys, func(k schema.ForeignKey) bool { return (k.OnUpdate != "" || k.OnDelete == "SET NULL") && isChild(k) })
+		toKey = toKey || (slices.ContainsFunc(r.output.Key, func(f rows.KeyField) bool { return f.Column == i }) &&
+			slices.ContainsFunc(keys, func(k schema.ForeignKey) bool { return (k.OnUpdate != "" || k.OnDelete == "SET NULL") && isChild(k) }))
 	}
 	r.result.situation.Topic.CascadesToKey = toKey
 	return err
@@ -171,7 +171,8 @@ func (r *outputRun) addGuards(ctx context.Context) error {
 	}
 	// The scan's count does not suffice, because it may have resumed.
 	_, err := r.table.ReadRange(ctx, nil, func(*rows.Batch) error { return fs.SkipAll })
-	if t.TableEmpty = err == nil; errors.Is(err, fs.SkipAll) {
+	t.TableEmpty = err == nil
+	if errors.Is(err, fs.SkipAll) {
 		return nil
 	}
 	return wrapTableError(err)

@@ -61,7 +61,8 @@ func (w *writers) add(partition int32, producerID, timestamp int64) {
 	if w.Recent == nil {
 		w.Recent = map[int32][]producerRun{}
 	}
-	if w.Foreign = max(w.Foreign, lastInterruption(runs, producerID)); len(runs) == maxProducers {
+	w.Foreign = max(w.Foreign, lastInterruption(runs, producerID))
+	if len(runs) == maxProducers {
 		runs = slices.Delete(runs, 0, 1)
 	}
 	w.Recent[partition] = append(runs, producerRun{producerID, timestamp})

@@ -54,7 +54,8 @@ func TestRepairQueue_UnattendedDeletesOnlyConfirmedKeys(t *testing.T) {
 	for _, class := range []decide.Class{decide.Extra, decide.Extra, decide.Outdated, decide.Different} {
 		check(t, q.add(t.Context(), &compare.Output{Table: &schema.Table{}}, nil, []*record{{raw: &topic.Record{}}}, class))
 	}
-	if check(t, q.flush(t.Context())); !slices.Equal(keeps, []bool{false, true}) {
+	check(t, q.flush(t.Context()))
+	if !slices.Equal(keeps, []bool{false, true}) {
 		t.Errorf("got KeepsRecord %v", keeps)
 	}
 }
@@ -67,7 +68,8 @@ func TestRepairQueue_SendsKeepsRecordOnlyForRetainedKeys(t *testing.T) {
 		output.Table, q.limit, q.decision.Selected = &schema.Table{}, 1, decide.Writable
 		check(t, q.add(t.Context(), &output, nil, []*record{{raw: &topic.Record{}}}, class))
 		body, err := json.Marshal(q.pending[0])
-		if check(t, err); bytes.Contains(body, []byte("keepsRecord")) != want {
+		check(t, err)
+		if bytes.Contains(body, []byte("keepsRecord")) != want {
 			t.Errorf("%s: got %s", name, body)
 		}
 	}

@@ -74,7 +74,8 @@ func (c *Contract) Bind(s *Source, t *schema.Table) (columns []int, err error) {
 	newTopic := fmt.Sprintf(" (in a new topic, such as %s, if this one is in use)", nextTopic(c.Topic))
 	for _, f := range s.Fields {
 		i, inKey := f.findColumn(t), slices.Contains(c.Key, f.Name)
-		if columns = append(columns, i); inKey {
+		columns = append(columns, i)
+		if inKey {
 			key = append(key, i)
 		}
 		if i < 0 {
@@ -85,10 +86,11 @@ func (c *Contract) Bind(s *Source, t *schema.Table) (columns []int, err error) {
 		}
 		column := &t.Columns[i]
 		name, narrowest := fmt.Sprintf("column %s.%s", t.ID, column.Name), narrowestType(column)
-		switch fix := "change the column's type, or use " + narrowest.String() + newTopic; {
+		fix := "change the column's type, or use " + narrowest.String() + newTopic
+		switch {
 		case !f.Type.holds(column):
 			report(CodeColumnType, f.Name, fmt.Sprintf("%s is %s, which cannot be converted to %s without loss", name, column.TypeWithoutLabels(), f.Type), fix)
-		case inKey && (f.Type.Kind == String && narrowest.Scale > 0 || f.Type.Kind == Bytes && column.Type == schema.TypeBit):
+		case inKey && ((f.Type.Kind == String && narrowest.Scale > 0) || (f.Type.Kind == Bytes && column.Type == schema.TypeBit)):
 			report(CodeColumnType, f.Name, fmt.Sprintf("%s is %s, so widening it would change a %s key", name, column.TypeWithoutLabels(), f.Type), fix)
 		}
 		switch {

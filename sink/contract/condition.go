@@ -24,7 +24,7 @@ func (c *Condition) Plan(before, after *shape.Node) func(*shape.Row) (bool, erro
 func (c *Condition) Reads(field string) bool { return c != nil && c.parsed.Reads(field) }
 
 func (c *Condition) equal(other *Condition) bool {
-	return c == other || c != nil && other != nil && c.parsed.Equal(other.parsed)
+	return c == other || (c != nil && other != nil && c.parsed.Equal(other.parsed))
 }
 
 // rowSchema returns a struct of all fields, including the hidden ones.

@@ -38,7 +38,7 @@ func (t Type) holdsDecimals(integerDigits, scale int) bool {
 	if t.Kind == Decimal {
 		return t.Scale >= scale && t.Precision-t.Scale >= integerDigits
 	}
-	return t.Kind == String || scale == 0 && integerDigits <= map[Kind]int{Int32: 9, Int64: 18}[t.Kind]
+	return t.Kind == String || (scale == 0 && integerDigits <= map[Kind]int{Int32: 9, Int64: 18}[t.Kind])
 }
 
 // magnitudeBits returns the bits of an integer column without its sign, or 0 for other columns.

@@ -94,7 +94,8 @@ func (e editChecker) checkSource(old, next *Source) {
 	}
 	// Protobuf numbers the fields by position.
 	for i, f := range next.Fields {
-		switch at := next.fieldNode(i).position; {
+		at := next.fieldNode(i).position
+		switch {
 		case f.Hidden:
 		case len(published) > 0 && f.Name == published[0]:
 			published = published[1:]
@@ -108,7 +109,7 @@ func (e editChecker) checkSource(old, next *Source) {
 
 func (e editChecker) checkField(old Field, next *Source) {
 	i := next.fieldIndex(old.Name)
-	if i < 0 || next.Fields[i].Hidden && !old.Hidden {
+	if i < 0 || (next.Fields[i].Hidden && !old.Hidden) {
 		e.reject(next.node.positionOf("fields"), "field %s was removed", old.Name)
 	}
 	switch f, n := next.Fields[i], next.fieldNode(i); {

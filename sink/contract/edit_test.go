@@ -37,7 +37,7 @@ func TestCheckEdit(t *testing.T) {
 		{"name: line", "name: item", "topic: events.v2"},
 	} {
 		err := CheckEdit(mustParse(t, both), mustParse(t, strings.Replace(both, c[0], c[1], 1)))
-		if (err == nil) != (c[2] == "") || err != nil && !strings.Contains(err.Error(), c[2]) {
+		if (err == nil) != (c[2] == "") || (err != nil && !strings.Contains(err.Error(), c[2])) {
 			t.Errorf("%q: got %v", c, err)
 		}
 	}

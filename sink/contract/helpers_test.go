@@ -47,7 +47,7 @@ func expectError(t *testing.T, text, want string) {
 	lines := strings.Split(before, "\n")
 	line, column := len(lines), len([]rune(lines[len(lines)-1]))+1
 	_, err := Parse("c.yaml", []byte(before+after))
-	if e, ok := errors.AsType[*Error](err); !ok || !strings.Contains(e.Message, want) || marked && (e.Line != line || e.Column != column) {
+	if e, ok := errors.AsType[*Error](err); !ok || !strings.Contains(e.Message, want) || (marked && (e.Line != line || e.Column != column)) {
 		t.Errorf("got %v, want %q at %d:%d, before %.30q", err, want, line, column, after)
 	}
 }

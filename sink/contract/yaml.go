@@ -53,7 +53,8 @@ func (p position) locate(lines []string, scalar string, offset int) position {
 		if skipped < 0 {
 			return p
 		}
-		if end += skipped; i >= offset {
+		end += skipped
+		if i >= offset {
 			break
 		}
 		end++

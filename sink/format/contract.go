@@ -107,7 +107,7 @@ func newContractPlan(c *contract.Contract, s *contract.Source, columns []*shape.
 	for i, column := range columns {
 		f := &s.Fields[i]
 		inKey, inCondition := slices.Contains(c.Key, f.Name), s.Reads(f.Name)
-		if column == nil || f.Hidden && !inCondition {
+		if column == nil || (f.Hidden && !inCondition) {
 			continue
 		}
 		p.reads = append(p.reads, column)

@@ -192,7 +192,7 @@ func (enc *Encoder) bindField(f *contract.Field, t *schema.Table, index int, nee
 	}
 	m := enc.valueMapper(t.ID, def.Name, typeName(&def))
 	// As in a change topic, truncation skips numbers, bits, geometries and vectors.
-	if m == nil || m.Action.truncates && bound.Accepts&shape.KindsOf(event.String, event.Binary) == 0 {
+	if m == nil || (m.Action.truncates && bound.Accepts&shape.KindsOf(event.String, event.Binary) == 0) {
 		return bound, nil
 	}
 	refuse := func(reason string) *contract.Violation {
@@ -209,7 +209,8 @@ func (enc *Encoder) bindField(f *contract.Field, t *schema.Table, index int, nee
 		def.Type, def.Length = schema.TypeText, -1
 	}
 	col := column{schema: shape.Schema{Kind: f.Schema().Kind}, streamed: bound.Reading}
-	switch m.Action.apply(enc, &def, &col); {
+	m.Action.apply(enc, &def, &col)
+	switch {
 	case col.schema.Params == nil: // the column is too short to be truncated
 	case needsStored:
 		return nil, refuse("the key or a condition needs the stored value")

@@ -29,7 +29,7 @@ type valueCheck struct {
 func planValueChecks(c *contract.Contract, s *contract.Source, t *schema.Table, indexes []int, violations []error) (checks []valueCheck, rest []error) {
 	for _, err := range violations {
 		v, ok := errors.AsType[*contract.Violation](err)
-		if !ok || v.Code != contract.CodeColumnNullable && v.Code != contract.CodeColumnType {
+		if !ok || (v.Code != contract.CodeColumnNullable && v.Code != contract.CodeColumnType) {
 			rest = append(rest, err)
 			continue
 		}

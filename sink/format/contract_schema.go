@@ -23,7 +23,8 @@ func (*Encoder) ContractSchemas(c *contract.Contract) (key, value *shape.Schema)
 	data := &shape.Schema{Kind: shape.Struct, Name: namespace + ".Data", Optional: true}
 	var row *shape.Schema
 	for _, s := range c.Sources {
-		if row = data; s.Name != "" {
+		row = data
+		if s.Name != "" {
 			row = &shape.Schema{Kind: shape.Struct, Name: namespace + "." + strings.ToUpper(s.Name[:1]) + s.Name[1:] + "Data", Optional: true}
 			data.Fields = append(data.Fields, shape.Field{Name: s.Name, Schema: row})
 		}

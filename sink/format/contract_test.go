@@ -187,7 +187,7 @@ func TestContract_ChangeTopicUnchanged(t *testing.T) {
 		for _, r := range b.Records {
 			topics = append(topics, r.Topic.Name)
 		}
-		if fmt.Sprint(topics) != want || output != "o.v2" && !slices.Equal(alone.Data, b.Data[:len(alone.Data)]) {
+		if fmt.Sprint(topics) != want || (output != "o.v2" && !slices.Equal(alone.Data, b.Data[:len(alone.Data)])) {
 			t.Errorf("output %q: got %v: %s", output, topics, b.Data)
 		}
 	}
@@ -251,7 +251,7 @@ func TestCheckContracts(t *testing.T) {
 			changes = applyDDL(t, tracker, s)
 		}
 		err := mustEncoder(t, config).CheckContracts(changes, tracker.Table)
-		if v, ok := errors.AsType[*contract.Violation](err); ok != (want != "") || ok && v.Code != want {
+		if v, ok := errors.AsType[*contract.Violation](err); ok != (want != "") || (ok && v.Code != want) {
 			t.Errorf("got %v, want code %q", err, want)
 		}
 	}
@@ -375,7 +375,8 @@ func TestContract_PreEscapesOnlyCopiedJSON(t *testing.T) {
 		t.Helper()
 		config = onlyContracts(t, config, "{topic: o, table: d.t, key: [id], fields: [{name: id, type: int32}, {name: c, type: string}], where: "+where+"}")
 		reader := new(escaper)
-		if appendRows(t, config, &event.Rows{Table: table, Op: event.Create, Reader: reader}); reader.asked != want {
+		appendRows(t, config, &event.Rows{Table: table, Op: event.Create, Reader: reader})
+		if reader.asked != want {
 			t.Errorf("got %t, want %t", reader.asked, want)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 // Append implements [Plan]. If the table has a change topic, the rows are decoded twice, because
 // that topic needs Debezium's values and the contracts need the exact ones.
 func (p *contractsPlan) Append(b *Batch, r *event.Rows) (int, error) {
-	if !p.hasChangeTopic || r.Output != "" && r.Output != event.ChangeTopicOnly {
+	if !p.hasChangeTopic || (r.Output != "" && r.Output != event.ChangeTopicOnly) {
 		return p.appendContracts(b, r, r.Reader)
 	}
 	if r.Output == event.ChangeTopicOnly || r.Op == event.Truncate {
@@ -78,7 +78,7 @@ func (w *writer) publishRows(contracts []*contractPlan, r *event.Rows, reader ev
 			w.Number = int64(w.skipped + w.row)
 		}
 		for _, c := range contracts {
-			if w.op == 0 || r.Output != "" && r.Output != c.Topic {
+			if w.op == 0 || (r.Output != "" && r.Output != c.Topic) {
 				continue
 			}
 			w.contract = c
@@ -125,7 +125,7 @@ func (w *writer) publishChange(before, after []event.Value) error {
 func (w *writer) rejectChange(before, after []event.Value, reason error) error {
 	c, update := w.contract, w.op == event.Update
 	rekeyed := update && anyChanged(c.key, w.Row)
-	leaves := w.op == event.Delete || rekeyed || update && c.isOutsideTopic(w.Row, shape.After, c.whereAfter)
+	leaves := w.op == event.Delete || rekeyed || (update && c.isOutsideTopic(w.Row, shape.After, c.whereAfter))
 	if c.Stream || !leaves || c.isOutsideTopic(w.Row, shape.Before, c.whereBefore) {
 		return w.rejectSince(w.mark(), reason)
 	}
@@ -144,7 +144,7 @@ func (w *writer) rejectChange(before, after []event.Value, reason error) error {
 func (c *contractPlan) checkImages(t *schema.Table, r *shape.Row) error {
 	for _, image := range [...][]event.Value{r.Images[shape.Before], r.Images[shape.After]} {
 		for _, column := range c.reads {
-			if len(image) == 0 || image[column.Index].Kind != event.Absent && image[column.Index].Kind != event.Default {
+			if len(image) == 0 || (image[column.Index].Kind != event.Absent && image[column.Index].Kind != event.Default) {
 				continue
 			}
 			hint := "set binlog_row_image=FULL for all sessions"

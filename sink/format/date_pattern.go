@@ -43,7 +43,7 @@ func (p DatePattern) Conversion() Conversion {
 		f.lossless = f.isLossless(c)
 		col, _ := enc.exactColumn(schema.ID{}, c)
 		col.schema.Name, col.schema.Optional, col.hasOwnDefault = p.SchemaName, true, true
-		col.mergesValues = !f.lossless || f.kind == event.Timestamp && repeatsTimes
+		col.mergesValues = !f.lossless || (f.kind == event.Timestamp && repeatsTimes)
 		col.streamed = shape.ComputedReading{Kind: shape.String, Append: f.appendValue, Invert: f.invert}
 		col.snapshot = col.streamed
 		if !p.OmitDefault {

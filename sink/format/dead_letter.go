@@ -267,7 +267,8 @@ func (w *writer) setLetterKey(letter *deadLetter) error {
 		if err != nil {
 			return err
 		}
-		if name := w.table.Columns[c.Index].Name; len(value) <= space && stdjson.Valid(value) {
+		name := w.table.Columns[c.Index].Name
+		if len(value) <= space && stdjson.Valid(value) {
 			letter.Key[name] = value
 			space -= len(value)
 		} else {

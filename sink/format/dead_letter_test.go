@@ -98,7 +98,8 @@ func TestDeadLetter_OutboxPayloadSchema(t *testing.T) {
 		config := withChain(t, "EventRouter table.expand.json.payload=true")
 		config.ValuePrinter = printer
 		b, err := encodeWithLetters(t, config, textTable("aggregatetype", "aggregateid", "payload"), event.Create, rowChange{after: textRow("secret", "1", payload)})
-		if wantOutcome(t, b, err, want); bytes.Contains(b.Data, []byte("secret")) {
+		wantOutcome(t, b, err, want)
+		if bytes.Contains(b.Data, []byte("secret")) {
 			t.Errorf("the letter contains a column value: %s", b.Data)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 // Source: BinlogValueConverters.schemaBuilder, isFloat.
 func floatColumn(c *schema.Column) column {
 	kind := shape.Float64
-	if c.Type == schema.TypeReal || c.Type == schema.TypeFloat && c.Scale < 0 && c.Length <= 24 {
+	if c.Type == schema.TypeReal || (c.Type == schema.TypeFloat && c.Scale < 0 && c.Length <= 24) {
 		kind = shape.Float32
 	}
 	return column{
@@ -47,7 +47,7 @@ func storedFloat(c *schema.Column, text string) (event.Value, bool) {
 	if err == nil && c.Scale >= 0 {
 		f, err = strconv.ParseFloat(strconv.FormatFloat(f, 'f', c.Scale, 64), 64)
 	}
-	if c.Type != schema.TypeFloat || c.Scale < 0 && c.Length > 24 {
+	if c.Type != schema.TypeFloat || (c.Scale < 0 && c.Length > 24) {
 		return event.Value{Kind: event.Float64, Num: math.Float64bits(f)}, err == nil
 	}
 	shortest := strconv.FormatFloat(f, 'e', -1, 64)

@@ -184,7 +184,8 @@ func writableBy(p shape.Printer, n *shape.Node) *shape.Node {
 // applyEnvelope wraps the record's value in the converter's envelope, such as a CloudEvent.
 func (f *form) applyEnvelope(e shape.Enveloper, r *transform.Record) error {
 	envelope, err := e.Envelop(r.Topic, r.Value, r.Header)
-	if r.Value = nil; envelope != nil {
+	r.Value = nil
+	if envelope != nil {
 		r.Value, f.complete = envelope.Value, envelope.Complete
 	}
 	return err

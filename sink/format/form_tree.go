@@ -206,7 +206,7 @@ func (f *formTree) addChild(parent *decisionNode, answer []byte, child *decision
 
 // enforceLimits evicts entries until the tree is within its limits. The caller holds f.mu.
 func (f *formTree) enforceLimits() {
-	for f.leaves > maxCachedForms && f.size > maxCachedBytes || f.leaves > 1 && f.size > hardCachedBytes {
+	for (f.leaves > maxCachedForms && f.size > maxCachedBytes) || (f.leaves > 1 && f.size > hardCachedBytes) {
 		f.evictLeaf(f.root.Load())
 	}
 }
@@ -216,7 +216,8 @@ func (f *formTree) enforceLimits() {
 // through slightly more values than the cache holds.
 func (f *formTree) evictLeaf(parent *decisionNode) {
 	for answer, child := range parent.children {
-		if f.evictLeaf(child); len(child.children) > 0 {
+		f.evictLeaf(child)
+		if len(child.children) > 0 {
 			return
 		}
 		f.size -= child.size

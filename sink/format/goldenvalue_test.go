@@ -49,7 +49,7 @@ func fieldOf(name string, mode format.NameMode) string {
 		return name
 	}
 	name = strings.Map(func(r rune) rune {
-		if r < 128 && (r == '_' || r >= '0' && r <= '9' || r >= 'A' && r <= 'Z' || r >= 'a' && r <= 'z') {
+		if r < 128 && (r == '_' || (r >= '0' && r <= '9') || (r >= 'A' && r <= 'Z') || (r >= 'a' && r <= 'z')) {
 			return r
 		}
 		return '_'

@@ -261,7 +261,8 @@ func (b *Batch) SetMessageID(i int, id []byte) {
 	count, at := binary.Varint(r.Headers)
 	for at < len(r.Headers) {
 		name, rest := cutBytes(r.Headers[at:])
-		if _, rest = cutBytes(rest); string(name) == MessageIDHeader {
+		_, rest = cutBytes(rest)
+		if string(name) == MessageIDHeader {
 			_, first := binary.Varint(r.Headers)
 			count--
 			r.Headers = s.keepHeaders(append(append(binary.AppendVarint(s.headers, count), r.Headers[first:at]...), rest...))

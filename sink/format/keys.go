@@ -27,7 +27,7 @@ func (enc *Encoder) UnknownKeyLabels(t *schema.Table) (columns []int) {
 	}
 	contracts, _ := enc.bindContracts(t) // Plan reports the error
 	for i := range t.Columns {
-		inKey := enc.hasChangeTopic(t.ID) && (slices.Contains(enc.keyColumns(t), i) || enc.mayBeKey(t, i) && enc.isCaptured(t.ID, t.Columns[i].Name))
+		inKey := enc.hasChangeTopic(t.ID) && (slices.Contains(enc.keyColumns(t), i) || (enc.mayBeKey(t, i) && enc.isCaptured(t.ID, t.Columns[i].Name)))
 		for _, c := range contracts {
 			inKey = inKey || slices.ContainsFunc(c.key, func(key *shape.Column) bool { return key.Index == i })
 		}

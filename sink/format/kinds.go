@@ -110,7 +110,8 @@ func (enc *Encoder) Templates(t *schema.Table) ([]Template, error) {
 		}})
 	}
 	for kind, in := range inputs {
-		if add(recordKind(kind), in); in.tags != nil {
+		add(recordKind(kind), in)
+		if in.tags != nil {
 			in.Headers = slices.Concat(in.Headers, in.tags)
 			add(recordKind(kind), in)
 		}
@@ -128,6 +129,6 @@ func (kind recordKind) operation() event.Op {
 
 // skips reports whether the plan never writes a kind of record.
 func (p *plan) skips(kind recordKind) bool {
-	return slices.Contains(p.encoder.cfg.Skip, kind.operation()) || kind >= oldKeyDelete && len(p.keyColumns) == 0 ||
-		(kind == tombstoneRecord || kind == oldKeyTombstone) && !p.encoder.cfg.Tombstones
+	return slices.Contains(p.encoder.cfg.Skip, kind.operation()) || (kind >= oldKeyDelete && len(p.keyColumns) == 0) ||
+		((kind == tombstoneRecord || kind == oldKeyTombstone) && !p.encoder.cfg.Tombstones)
 }

@@ -134,7 +134,8 @@ func (l *lateRecord) appendValue(dst, value []byte, block *shape.Value) []byte {
 				next = 0
 			}
 			f := &fields[next]
-			if next++; f.field == g.Field {
+			next++
+			if f.field == g.Field {
 				dst, at = f.write(append(dst, value[at:g.At]...), blockField(block, f.field)), g.At+f.size
 				break
 			}

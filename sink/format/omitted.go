@@ -129,11 +129,12 @@ func (w *writer) markUnavailable(after []event.Value) {
 	names := s.header[:0]
 	withDefault, withoutDefault := &shape.Column{Given: &shape.Value{}}, &shape.Column{}
 	for _, c := range w.after {
-		if v := &after[c.index]; c.hasDefault && withDefault.Omits(v) || !c.hasDefault && withoutDefault.Omits(v) {
+		if v := &after[c.index]; (c.hasDefault && withDefault.Omits(v)) || (!c.hasDefault && withoutDefault.Omits(v)) {
 			names = append(append(names, ','), c.name...)
 		}
 	}
-	if s.header = names; len(names) == 0 {
+	s.header = names
+	if len(names) == 0 {
 		return
 	}
 	r := &w.Records[len(w.Records)-1]

@@ -109,7 +109,7 @@ func TestAbsent_Generated(t *testing.T) {
 		_, err := plan.Append(&b, &event.Rows{
 			Table: table, Op: event.Update, Meta: benchMeta(), Partial: true, Reader: &sliceReader{changes: []rowChange{{row, row}}},
 		})
-		if refused == "" && (err != nil || len(b.Records) != want) || refused != "" && (err == nil || !strings.Contains(err.Error(), refused)) {
+		if (refused == "" && (err != nil || len(b.Records) != want)) || (refused != "" && (err == nil || !strings.Contains(err.Error(), refused))) {
 			t.Errorf("%s, key %v: %d records, want %d; %v", connector, key, len(b.Records), want, err)
 		}
 	}

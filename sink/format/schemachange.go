@@ -154,7 +154,7 @@ func (s *SchemaChanges) columnValue(id schema.ID, c *schema.Column, position int
 		code = jdbcTinyInt
 	}
 	name := shape.Text(typeName(c))
-	auto := shape.Flag(c.AutoIncrement || c.OnUpdate && s.encoder.cfg.Connector == "mysql") // Debezium's MySQL parser also sets this for ON UPDATE
+	auto := shape.Flag(c.AutoIncrement || (c.OnUpdate && s.encoder.cfg.Connector == "mysql")) // Debezium's MySQL parser also sets this for ON UPDATE
 	return shape.Fields(
 		shape.Text(c.Name), shape.Integer(shape.Int32, int64(code)), shape.Value{}, name, name,
 		shape.TextOrNull(s.charset(c.Charset)), int32OrNull(typeLength(c)), int32OrNull(typeScale(c)),

@@ -15,7 +15,7 @@ import (
 func (enc *Encoder) withTextDefault(t *schema.Table, i int) *schema.Column {
 	d, decoded := enc.decodeDefault(&t.Columns[i])
 	trim := hasPaddedLabel(&t.Columns[i]) && (enc.cfg.ExactValues || enc.mayBeKey(t, i))
-	if !decoded && !trim || enc.keepsLegacyBytes(t, i) {
+	if (!decoded && !trim) || enc.keepsLegacyBytes(t, i) {
 		return &t.Columns[i]
 	}
 	c := t.Columns[i]

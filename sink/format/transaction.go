@@ -177,7 +177,8 @@ func (b *Batch) Take(src *Batch, from, to int, table schema.ID, c *Counts) error
 			}
 			r.setLegacyBlock(0)
 		}
-		if r.late = nil; r.ValueLen >= 0 {
+		r.late = nil
+		if r.ValueLen >= 0 {
 			r.ValueLen = int32(len(b.Data) - start)
 		}
 		if len(b.Data) > maxData {

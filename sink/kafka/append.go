@@ -22,7 +22,7 @@ func (k *Kafka) Append(ctx context.Context, b *format.Batch) error {
 	// The original size of compressed records also counts, unless the link has proved fast
 	// enough. A slow link could not send a whole compressed buffer within the transaction timeout.
 	for k.held > k.cfg.BufferBytes || k.held+k.compressed > max(k.cfg.BufferBytes, k.throughput.bytes) || k.aheadOfBrokers() ||
-		k.batcher != nil && k.batcher.exceedsBudget(time.Now()) {
+		(k.batcher != nil && k.batcher.exceedsBudget(time.Now())) {
 		if err := k.awaitSpace(ctx); err != nil {
 			return err
 		}
@@ -122,7 +122,7 @@ func (k *Kafka) uncompressedLimit(t *topic) int {
 // compresses b's records if enough of them have accumulated.
 func (k *Kafka) makeRoom(b *batch, n, limit int) bool {
 	fits, step := b.maxWireSize(n) <= limit, min(compressionStep, limit/2)
-	if k.codec == nil || fits && len(b.buf)+n <= step || len(b.buf) < step/4 && (b.stream == nil || b.stream.done == nil) {
+	if k.codec == nil || (fits && len(b.buf)+n <= step) || (len(b.buf) < step/4 && (b.stream == nil || b.stream.done == nil)) {
 		return fits
 	}
 	if b.stream == nil {

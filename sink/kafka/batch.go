@@ -193,7 +193,8 @@ func (b *batch) compress(z *compressor, bufs *buffers) Compression {
 		if z == nil {
 			return None
 		}
-		if s = z.newStream(bufs); len(tail) > defaultLimit { // growing an unpooled buffer would leave much garbage
+		s = z.newStream(bufs)
+		if len(tail) > defaultLimit { // growing an unpooled buffer would leave much garbage
 			s.out = bufs.grow(s.out, maxCompressedLen(len(b.buf)))
 		}
 	}

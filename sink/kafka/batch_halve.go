@@ -79,7 +79,7 @@ func (b *batch) splitInHalf(records []byte, bufs *buffers) [2]*batch {
 		}
 	}
 	first, left := half(len(records)), records
-	for first.records == 0 || first.records < b.records-1 && len(left) > len(records)/2 {
+	for first.records == 0 || (first.records < b.records-1 && len(left) > len(records)/2) {
 		left = first.moveRecord(left)
 	}
 	first.sequence = b.sequence

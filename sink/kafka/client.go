@@ -173,7 +173,7 @@ func (c *client) deadline(broker int32) time.Time {
 // handleConnectionError resets the connections if err suggests that kafka-go's broker list is
 // stale. It returns err with a hint.
 func (c *client) handleConnectionError(err error, sent bool) error {
-	if errors.Is(err, kafkago.BrokerNotAvailable) || !sent && errors.Is(err, context.DeadlineExceeded) {
+	if errors.Is(err, kafkago.BrokerNotAvailable) || (!sent && errors.Is(err, context.DeadlineExceeded)) {
 		c.resetConnections()
 	}
 	return c.addConnectionHint(err)

@@ -82,7 +82,8 @@ func (c *Cursor) Next(ctx context.Context, from, end int64) (_ *ConsumedRecord, 
 		if r.offset >= end {
 			return nil, nil
 		}
-		if c.index++; r.offset < from {
+		c.index++
+		if r.offset < from {
 			continue
 		}
 		c.producerID = r.producer.id
@@ -155,7 +156,8 @@ func (c *Cursor) fetch(ctx context.Context, l topicLayout) error {
 		return err
 	}
 	if endOffset(part.RecordBatches) > c.offset {
-		if c.response = *part; c.isolation == committed {
+		c.response = *part
+		if c.isolation == committed {
 			c.aborted = part.AbortedTransactions
 		}
 		return nil

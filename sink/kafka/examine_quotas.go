@@ -49,7 +49,8 @@ func lowestConsumerQuota(resp *kmsg.DescribeClientQuotasResponse) (rate float64,
 func describeEntity(parts []kmsg.DescribeClientQuotasResponseEntryEntity) string {
 	names := make([]string, len(parts))
 	for i, p := range parts {
-		if names[i] = "the default " + p.Type; p.Name != nil {
+		names[i] = "the default " + p.Type
+		if p.Name != nil {
 			names[i] = fmt.Sprintf("%s %q", p.Type, *p.Name)
 		}
 	}

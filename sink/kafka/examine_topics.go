@@ -285,7 +285,8 @@ func (c *checker) checkGroupCreation(ctx context.Context, acls missingACLs, g To
 	var wanted []kmsg.CreateTopicsRequestTopic
 	for i, name := range names {
 		settings := c.cfg.Topics.withPolicy(g, name, keyless[name])
-		if wanted = append(wanted, settings.newTopic(name)); i < maxTopicsPerFix {
+		wanted = append(wanted, settings.newTopic(name))
+		if i < maxTopicsPerFix {
 			commands = append(commands, c.fix.createTopic(name, settings))
 		}
 	}
@@ -299,7 +300,7 @@ func (c *checker) checkGroupCreation(ctx context.Context, acls missingACLs, g To
 	if err := c.validateCreation(ctx, acls, dataTopicACLs, g.Name, wanted...); err != nil || len(c.Found) > findings {
 		return err // do not advise creating the topics with invalid settings
 	}
-	customized := c.cfg.Topics.Compacts != nil || len(g.Configs) > 0 || g.Partitions > 0 && c.brokerSetting("num.partitions") != int(g.Partitions)
+	customized := c.cfg.Topics.Compacts != nil || len(g.Configs) > 0 || (g.Partitions > 0 && c.brokerSetting("num.partitions") != int(g.Partitions))
 	// Warn only before the connector starts, because a running connector soon creates the
 	// topics itself.
 	if c.beforeStart && customized && c.brokerConfig["auto.create.topics.enable"] == "true" {

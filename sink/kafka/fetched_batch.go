@@ -69,7 +69,7 @@ func cutBatch(b []byte) (h fetchedBatch, rest []byte, ok bool) {
 		return nil, b, false
 	}
 	n := int(int32(binary.BigEndian.Uint32(b[offLength:]))) + offLeaderEpoch
-	if n <= offMagic || n > len(b) || n < headerSize && !fetchedBatch(b).isLegacy() {
+	if n <= offMagic || n > len(b) || (n < headerSize && !fetchedBatch(b).isLegacy()) {
 		return nil, b, false
 	}
 	return fetchedBatch(b[:n]), b[n:], true

@@ -23,7 +23,7 @@ const kerberosService = "sasl.kerberos.service.name"
 // configurations often omit it.
 func (k *propertyParser) usesKerberos() bool {
 	mechanism := k.props["sasl.mechanism"]
-	return mechanism == "GSSAPI" || mechanism == "" && (k.props[kerberosService] != "" || strings.Contains(k.props[jaasConfig], "Krb5LoginModule"))
+	return mechanism == "GSSAPI" || (mechanism == "" && (k.props[kerberosService] != "" || strings.Contains(k.props[jaasConfig], "Krb5LoginModule")))
 }
 
 // parseKerberos reads the options of Java's Krb5LoginModule.

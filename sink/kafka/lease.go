@@ -63,7 +63,8 @@ func (l *lease) Write(b []byte) (int, error) {
 	for chunk := range slices.Chunk(b, 128<<10) {
 		_ = l.SetWriteDeadline(l.client.deadline(l.broker))
 		n, err := l.Conn.Write(chunk)
-		if written += n; err != nil {
+		written += n
+		if err != nil {
 			return written, err
 		}
 	}

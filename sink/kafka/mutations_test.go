@@ -63,7 +63,8 @@ var _ = mutant.Replace(mutant.Zombie, (*Kafka).handleFailedBatch, func(k *Kafka,
 		return
 	}
 	k.handleFailedBatch(p, Retry)
-	if p.requeueWindow(); k.owner != p.owner {
+	p.requeueWindow()
+	if k.owner != p.owner {
 		return
 	}
 	k.owner = noProducer

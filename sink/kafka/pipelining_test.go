@@ -177,7 +177,8 @@ func TestPipelining_LeaderKilled(t *testing.T) {
 			if needsTakeover(err) { // the leader was also the coordinator
 				_ = s.Close()
 				x, last := owned(t, c.Brokers(), &raft{}, nil)
-				if err = nil; last == 0 {
+				err = nil
+				if last == 0 {
 					err = writeBacklog(t.Context(), x, topic, 0)
 				}
 			}

@@ -75,7 +75,8 @@ func (k *propertyParser) parseOAuth() {
 	}
 	k.config.SASL.OAuth = o
 	isFile := strings.HasPrefix(o.URL, "file:")
-	if o.AssertionGrant = k.parseRetriever(isFile); !isFile {
+	o.AssertionGrant = k.parseRetriever(isFile)
+	if !isFile {
 		o.Assertion = k.parseAssertion(o.AssertionGrant)
 	}
 	at, err := url.Parse(o.URL)

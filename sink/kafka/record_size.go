@@ -153,7 +153,8 @@ func mayCompact(policy string) bool { return policy == "" || strings.Contains(po
 // accept the records that were already checked.
 func (k *Kafka) refreshSettings(ctx context.Context, t *topic) (err error) {
 	var now *topic
-	if k.withoutLock(func() { now, err = k.lookupTopic(ctx, t.name) }); err == nil {
+	k.withoutLock(func() { now, err = k.lookupTopic(ctx, t.name) })
+	if err == nil {
 		t.limit, t.policy, t.described = max(t.limit, now.limit), now.policy, now.described
 	}
 	return err

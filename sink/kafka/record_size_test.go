@@ -51,7 +51,7 @@ func TestMeasure_AgreesWithAppend(t *testing.T) {
 			b := batchOf(topic, "k", string(tt.value))
 			m, err := k.Measure(t.Context(), b, 0)
 			e, rejected := errors.AsType[*target.TooLargeError](k.Append(t.Context(), b))
-			if err != nil || m.TooLarge != tt.tooLarge || rejected != tt.tooLarge || rejected && e.Size < len(tt.value) {
+			if err != nil || m.TooLarge != tt.tooLarge || rejected != tt.tooLarge || (rejected && e.Size < len(tt.value)) {
 				t.Fatalf("%s, %d bytes: Measure returned %+v, %v; Append returned %v", codec, len(tt.value), m, err, e)
 			}
 			if !rejected {

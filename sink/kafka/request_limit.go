@@ -53,7 +53,7 @@ func (s *sender) adjustRequestLimit(r *produceRequest) error {
 	if r.sent && errors.Is(err, os.ErrDeadlineExceeded) {
 		s.lowerLimit(r.size) // the link may be too slow for this size
 	}
-	if !r.sent || !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) && !errors.Is(err, syscall.EPIPE) {
+	if !r.sent || (!errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) && !errors.Is(err, syscall.EPIPE)) {
 		s.disconnects = 0
 		return err
 	}

@@ -57,7 +57,7 @@ func (l *lane) handleResponse(r *produceRequest) {
 // decides how the partition recovers; the later batches are resent whatever their outcome.
 func (k *Kafka) recordFailedWrite(r *produceRequest, w partitionWrite) {
 	p, b := w.partition, w.batch
-	b.maybeWritten = b.maybeWritten || r.sent && mayBeWritten(w.err)
+	b.maybeWritten = b.maybeWritten || (r.sent && mayBeWritten(w.err))
 	if p.failed {
 		return
 	}

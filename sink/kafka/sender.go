@@ -53,7 +53,7 @@ func (k *Kafka) enqueue(p *partition) {
 // transaction.
 func (k *Kafka) sendableBatch(p *partition) *batch {
 	b, g := p.nextBatch(k.owner), k.batcher
-	if b == nil || g != nil && (b.interval != g.active || p.joined != g.active) {
+	if b == nil || (g != nil && (b.interval != g.active || p.joined != g.active)) {
 		return nil
 	}
 	return b
@@ -118,7 +118,7 @@ func (s *sender) laneFor(p *partition) *lane {
 // batchFor returns the batch that p can send on l now, or nil and how long to wait.
 func (l *lane) batchFor(p *partition, now time.Time) (*batch, time.Duration) {
 	b := l.k.sendableBatch(p)
-	if b == nil || l.laneFor(p) != l || p.inFlight > 0 && (p.lane != l || l.k.isFilling(p, b)) {
+	if b == nil || l.laneFor(p) != l || (p.inFlight > 0 && (p.lane != l || l.k.isFilling(p, b))) {
 		return nil, idleWait
 	}
 	if d := p.sendDelay(now, l.k.effectiveLinger()); d > 0 {
@@ -162,7 +162,7 @@ func (l *lane) nextRequest() (*produceRequest, time.Duration) {
 	r, size := &produceRequest{}, 0
 	l.ready = slices.DeleteFunc(l.ready, func(p *partition) bool {
 		b, _ := l.batchFor(p, now)
-		if b == nil || size > 0 && size+b.maxWireSize(0) > l.maxBytes {
+		if b == nil || (size > 0 && size+b.maxWireSize(0) > l.maxBytes) {
 			return false
 		}
 		size += b.maxWireSize(0)

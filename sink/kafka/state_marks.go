@@ -19,7 +19,8 @@ const marksPrefix = "marks/"
 func (t *Transactional) PutMarks(stamp string, pages map[int][]byte) {
 	t.k.mu.Lock()
 	defer t.k.mu.Unlock()
-	if t.batcher.markStamp = stamp; t.batcher.markPages == nil {
+	t.batcher.markStamp = stamp
+	if t.batcher.markPages == nil {
 		t.batcher.markPages = map[int][]byte{}
 	}
 	maps.Copy(t.batcher.markPages, pages)

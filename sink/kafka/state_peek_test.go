@@ -22,10 +22,10 @@ func TestPeek(t *testing.T) {
 		if err != nil || p.Open != open {
 			t.Fatalf("%s: %+v, %v", what, p, err)
 		}
-		if n == 0 != (p.Last == nil) || n > 0 && (p.Last.State.Position.Offset != n || p.Last.Session != 8) {
+		if n == 0 != (p.Last == nil) || (n > 0 && (p.Last.State.Position.Offset != n || p.Last.Session != 8)) {
 			t.Errorf("%s: %+v", what, p.Last)
 		}
-		if (p.Foreign != nil) != (foreign != "") || foreign != "" && !strings.Contains(p.Foreign.Error(), foreign) {
+		if (p.Foreign != nil) != (foreign != "") || (foreign != "" && !strings.Contains(p.Foreign.Error(), foreign)) {
 			t.Errorf("%s: foreign: %v", what, p.Foreign)
 		}
 	}

@@ -49,7 +49,8 @@ func TestReplaceTables_IgnoresUncommittedRecords(t *testing.T) {
 	_ = x.Close()
 
 	x = openTxn(t, brokers, nil)
-	if replace(); len(x.batcher.tables) != 3 {
+	replace()
+	if len(x.batcher.tables) != 3 {
 		t.Errorf("queued %v during an open transaction, want two definitions and a tombstone", x.batcher.tables)
 	}
 	_ = x.Close()
@@ -73,7 +74,8 @@ func TestPruneTables_DeletesOldestFirstInBoundedCommits(t *testing.T) {
 	}
 	for i, want := range [][]event.TableVersion{{last - 1, last}, {last}} {
 		mustTransact(t, x, shop, i+1, i+2)
-		if expectVersions(t, x, want...); x.HasQueuedTables() != (i == 0) {
+		expectVersions(t, x, want...)
+		if x.HasQueuedTables() != (i == 0) {
 			t.Errorf("commit %d: HasQueuedTables is %t", i, x.HasQueuedTables())
 		}
 	}

@@ -14,7 +14,8 @@ import (
 func (g *txnBatcher) writeState(in *interval) {
 	b := g.stateBatch()
 	add := func(key, value []byte) {
-		if b.addPlain(key, value); len(b.buf) > maxStateBatch {
+		b.addPlain(key, value)
+		if len(b.buf) > maxStateBatch {
 			g.pushState(in, b)
 			b = g.stateBatch()
 		}

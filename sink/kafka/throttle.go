@@ -51,7 +51,8 @@ func (t *throttle) recordResponse(broker int32, resp kmsg.Response, now time.Tim
 	pause := time.Duration(millis) * time.Millisecond
 	t.until[broker] = now.Add(pause)
 	if added := pause - max(0, t.latest.Sub(now)); added > 0 && resp.Key() == kmsg.Produce.Int16() {
-		if t.latest = now.Add(pause); t.notify != nil {
+		t.latest = now.Add(pause)
+		if t.notify != nil {
 			t.notify(added)
 		}
 	}
@@ -78,7 +79,7 @@ func (t *throttle) longest(now time.Time) time.Duration {
 // annotateTimeout adds the quota as a possible cause if err may be a transaction timeout, and a
 // broker has just throttled the client.
 func (t *throttle) annotateTimeout(err error) error {
-	if t.longest(time.Now().Add(-quotaWindow)) == 0 || !needsTakeover(err) && !errors.Is(err, ErrOversize) {
+	if t.longest(time.Now().Add(-quotaWindow)) == 0 || (!needsTakeover(err) && !errors.Is(err, ErrOversize)) {
 		return err
 	}
 	return fmt.Errorf("%w. Kafka was throttling this client, so raise its producer_byte_rate if this repeats", err)

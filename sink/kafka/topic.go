@@ -153,7 +153,7 @@ func (t *topic) applyMetadata(m *kmsg.MetadataResponseTopic) error {
 		return kafkago.LeaderNotAvailable
 	case t.id != none && m.TopicID != none && t.id != m.TopicID:
 		return failure().Errorf("sink: topic %s: %w, and a new topic has its name", t.name, errTopicDeleted)
-	case len(m.Partitions) < len(t.partitions) && (t.id != none && t.id == m.TopicID || !t.missing.confirmMissing(time.Now())):
+	case len(m.Partitions) < len(t.partitions) && ((t.id != none && t.id == m.TopicID) || !t.missing.confirmMissing(time.Now())):
 		return kafkago.LeaderNotAvailable
 	case len(m.Partitions) < len(t.partitions):
 		return failure().Errorf("sink: topic %s was recreated with a partition count of %d, down from %d: %w; restart the connector to resume from the last committed position",

@@ -29,7 +29,8 @@ func (k *Kafka) discoverTopics(ctx context.Context, records []format.Record) {
 	last := k.lastRef
 	for i := range records {
 		if ref := records[i].Topic; ref != last {
-			if last = ref; k.topicsByRef[ref] == nil && k.topics[ref.Name] == nil {
+			last = ref
+			if k.topicsByRef[ref] == nil && k.topics[ref.Name] == nil {
 				names = append(names, ref.Name)
 				k.noteFirstRecord(&records[i])
 			}

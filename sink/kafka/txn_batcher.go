@@ -107,7 +107,7 @@ func (g *txnBatcher) reachedLimit(in *interval, now time.Time) bool {
 	if in != g.active {
 		return in.bytes >= g.limits.bytes && now.Sub(g.since) >= g.minDuration()
 	}
-	return g.limits.slowRecords || in.records && (in.bytes >= g.limits.bytes || now.Sub(g.since) >= g.limits.age) && now.Sub(in.began) >= g.minDuration()
+	return g.limits.slowRecords || (in.records && (in.bytes >= g.limits.bytes || now.Sub(g.since) >= g.limits.age) && now.Sub(in.began) >= g.minDuration())
 }
 
 // needsCommitter reports whether a new boundary gives the committer work earlier than it
@@ -168,7 +168,7 @@ func (g *txnBatcher) activateNext(now time.Time) *interval {
 	in := g.k.ledger.intervals[0]
 	g.active, in.began = in, now
 	backlog := g.more || in.closed || in.bytes >= minCommitBytes || g.k.space != nil
-	if !in.closed && g.state != nil && (g.limits.slowRecords || in.bytes <= g.limits.stream/2 && g.backlogDelay(now) <= 0) {
+	if !in.closed && g.state != nil && (g.limits.slowRecords || (in.bytes <= g.limits.stream/2 && g.backlogDelay(now) <= 0)) {
 		g.closeAtBoundary()
 	}
 	if backlog {
@@ -237,7 +237,7 @@ func (g *txnBatcher) shouldSplit(now time.Time, limit time.Duration) bool {
 		return elapsed+pause >= limit/2 // the buffered records cause further pauses
 	}
 	sent := max(1, in.bytes-g.k.held-g.k.compressed, in.acknowledged)
-	return elapsed >= limit || elapsed >= limit/2 && float64(elapsed)*float64(in.bytes) >= float64(limit)*float64(sent)
+	return elapsed >= limit || (elapsed >= limit/2 && float64(elapsed)*float64(in.bytes) >= float64(limit)*float64(sent))
 }
 
 // closeAtBoundary ends the newest Kafka transaction at the last Commit call, and queues that

@@ -208,7 +208,8 @@ func TestGroup_Outruns(t *testing.T) {
 		}
 		k.batcher.limits, k.batcher.more, k.held = limits{age: time.Hour, bytes: 1 << 30, stream: 1 << 30}, more, held
 		k.ledger.addRecord(100)
-		if k.batcher.addBoundary(at(1), time.Now()); inside {
+		k.batcher.addBoundary(at(1), time.Now())
+		if inside {
 			k.ledger.addRecord(100)
 		}
 		if got := k.aheadOfBrokers(); got != want {
@@ -239,7 +240,8 @@ func TestGroup_SlowRecordsEndAtEachBoundary(t *testing.T) {
 			if activeFirst {
 				g.activateNext(time.Now())
 			}
-			if m.commit(); !activeFirst {
+			m.commit()
+			if !activeFirst {
 				g.activateNext(time.Now())
 			}
 			if g.active.closed != slow {

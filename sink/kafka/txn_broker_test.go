@@ -110,7 +110,7 @@ func checkCuts(t *testing.T, brokers []string) {
 			err = x.Flush(t.Context())
 		}
 		_, resolve := errors.AsType[*ResolveError](err)
-		if resolve != (key == kmsg.EndTxn) || err != nil && !resolve {
+		if resolve != (key == kmsg.EndTxn) || (err != nil && !resolve) {
 			t.Fatalf("after a lost reply to %s: %v", key.Name(), err)
 		}
 		_ = x.Close()

@@ -34,7 +34,7 @@ func (b *sendBudget) record(original, compressed int, pause time.Duration, now t
 	decay := math.Exp(-now.Sub(b.updated).Seconds() / quotaWindow.Seconds())
 	b.original, b.compressed = b.original*decay+float64(original), b.compressed*decay+float64(compressed)
 	b.measured, b.updated = int64(b.compressed*b.horizon.Seconds()/(quotaWindow+pause).Seconds()), now
-	if pause >= minReportedThrottle || b.isThrottled() && b.measured > b.floor {
+	if pause >= minReportedThrottle || (b.isThrottled() && b.measured > b.floor) {
 		b.floor = min(max(b.measured, minBudgetFloor), maxBudgetFloor)
 	}
 }

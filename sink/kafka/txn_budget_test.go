@@ -43,7 +43,8 @@ type quotaConn struct {
 // Write passes the pause to the client directly, because kfake reports none.
 func (c *quotaConn) Write(p []byte) (int, error) {
 	if c.remaining == 0 {
-		if c.remaining = 4 + int(binary.BigEndian.Uint32(p)); kmsg.Key(binary.BigEndian.Uint16(p[4:])) == kmsg.Produce {
+		c.remaining = 4 + int(binary.BigEndian.Uint32(p))
+		if kmsg.Key(binary.BigEndian.Uint16(p[4:])) == kmsg.Produce {
 			c.quota.charge(c.remaining)
 		}
 	}
@@ -147,7 +148,8 @@ func TestBudget_Limit(t *testing.T) {
 	b, now := sendBudget{horizon: quotaWindow}, time.Now()
 	f := func(name string, idle time.Duration, compressed int, pause time.Duration, want int64) {
 		t.Helper()
-		if now = now.Add(idle); compressed > 0 {
+		now = now.Add(idle)
+		if compressed > 0 {
 			b.record(2*compressed, compressed, pause, now)
 		}
 		if got := b.limit(now); got != want {

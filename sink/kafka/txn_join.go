@@ -42,7 +42,8 @@ func (t *Transactional) addNewPartitions(in *interval) (err error) {
 	if err != nil {
 		return err
 	}
-	if in.joined += len(fresh); added {
+	in.joined += len(fresh)
+	if added {
 		for _, p := range fresh {
 			p.added = in
 		}

@@ -22,7 +22,8 @@ func (t *Transactional) run() {
 			t.failCommitter(err)
 			return
 		}
-		if t.markerWait.committed = time.Now(); t.cfg.Interval == 0 {
+		t.markerWait.committed = time.Now()
+		if t.cfg.Interval == 0 {
 			t.awaitMarkers()
 		}
 	}

@@ -37,7 +37,8 @@ func (g *txnBatcher) recordWrite(write partitionWrite, now time.Time) {
 	if write.baseOffset < p.end {
 		limit = 0 // this may be the first acknowledgement, and those of the old topic may follow
 	}
-	if p.end = 0; write.err == nil && write.baseOffset >= 0 {
+	p.end = 0
+	if write.err == nil && write.baseOffset >= 0 {
 		p.end = write.baseOffset + int64(write.batch.records)
 	}
 	w := &t.span

@@ -189,7 +189,8 @@ func (w *watch) report(found damage) {
 			p.evidence = evidence{mayHang: cause == causeShort}
 		}
 		delete(w.unstored, t)
-		if t.stored, t.loaded = false, false; cause == causeDeleted || cause == causeCluster {
+		t.stored, t.loaded = false, false
+		if cause == causeDeleted || cause == causeCluster {
 			w.forget(t)
 		} else {
 			w.storeIdentity(t)
@@ -233,7 +234,7 @@ func differs(a, b string) bool { return a != "" && b != "" && a != b }
 
 // trackTopic is called when the sink has looked up a topic that it writes to, or found new partitions. w may be nil.
 func (w *watch) trackTopic(t *topic) {
-	if w == nil || w.cfg.Ignores(t.name) || w.txn != nil && t.name == w.txn.stateTopic {
+	if w == nil || w.cfg.Ignores(t.name) || (w.txn != nil && t.name == w.txn.stateTopic) {
 		return
 	}
 	t.watched = w.ensureTopic(t.name)

@@ -128,7 +128,8 @@ func checkCutLogs(t *testing.T, cluster *kafkatest.Cluster) {
 	intact.start(t)
 	for c, want := range map[*watchedConnector]int64{intact: 9, expired: 8} {
 		r := &probe{topicPartition: topicPartition{c.topic.Name, 0}, leader: 1}
-		if c.watch.k.client.probeOffsets(t.Context(), []*probe{r}, latest, committed); r.offset != want {
+		c.watch.k.client.probeOffsets(t.Context(), []*probe{r}, latest, committed)
+		if r.offset != want {
 			t.Errorf("topic %s ends at %d after an abort, want %d: %v", c.topic.Name, r.offset, want, r.err)
 		}
 	}

@@ -51,7 +51,7 @@ func (t *watchedTopic) hasGrown(count int) bool {
 // adoptCount sets the partition count for the next records, and reports whether earlier keys have moved.
 func (w *watch) adoptCount(t *watchedTopic, count int) (moved bool) {
 	cached := w.k.topics[t.name]
-	moved = t.hasGrown(count) && (t.emptyAt != count || cached != nil && slices.ContainsFunc(cached.partitions, (*partition).hasPending))
+	moved = t.hasGrown(count) && (t.emptyAt != count || (cached != nil && slices.ContainsFunc(cached.partitions, (*partition).hasPending)))
 	t.identity.Partitions = count
 	return moved
 }
@@ -63,7 +63,8 @@ func (w *watch) observeCount(t *watchedTopic, count int) (moved bool) {
 	if cached == nil {
 		return w.adoptCount(t, max(count, t.identity.Partitions)) // the broker may lag
 	}
-	if t.identity.Partitions = len(cached.partitions); count > len(cached.partitions) {
+	t.identity.Partitions = len(cached.partitions)
+	if count > len(cached.partitions) {
 		w.k.requestRefresh()
 	}
 	return false

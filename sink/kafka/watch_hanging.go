@@ -162,18 +162,21 @@ func (t *Transactional) writeMissingMarkers() error {
 		return nil
 	}
 	hanging := slices.DeleteFunc(w.toComplete, func(p *watchedPartition) bool { return !p.hanging })
-	if w.toComplete = nil; len(hanging) == 0 {
+	w.toComplete = nil
+	if len(hanging) == 0 {
 		return nil
 	}
 	parts := make([]*partition, len(hanging))
 	for i, p := range hanging {
-		if parts[i] = (&partition{topic: &topic{name: p.topic.name}, index: p.index}); i > 0 && p.topic == hanging[i-1].topic {
+		parts[i] = (&partition{topic: &topic{name: p.topic.name}, index: p.index})
+		if i > 0 && p.topic == hanging[i-1].topic {
 			parts[i].topic = parts[i-1].topic
 		}
 	}
 	var owner producer
 	var err error
-	if k.withoutLock(func() { owner, err = t.commitEmpty(parts) }); err != nil {
+	k.withoutLock(func() { owner, err = t.commitEmpty(parts) })
+	if err != nil {
 		return err
 	}
 	k.owner = owner
@@ -216,7 +219,8 @@ func (w *watch) prepareAbort(ctx context.Context) error {
 	var unconfirmed []*probe // a gap before the new records proves no marker, because it may be another producer's record
 	reports := w.reports
 	w.withLock(func() {
-		if w.reportUncompleted(); w.k.batcher.active == nil {
+		w.reportUncompleted()
+		if w.k.batcher.active == nil {
 			return
 		}
 		for _, written := range w.k.batcher.active.parts {
@@ -233,7 +237,8 @@ func (w *watch) prepareAbort(ctx context.Context) error {
 	blocked := w.selectBlocked(checkCtx, slices.Clone(unconfirmed))
 	w.reportStuck(checkCtx, unconfirmed, activeRoundDelay)
 	w.reportEndangered(checkCtx, blocked)
-	if w.withLock(w.recordWaiting); w.reports == reports {
+	w.withLock(w.recordWaiting)
+	if w.reports == reports {
 		return nil
 	}
 	return w.cfg.Recorder.Sync(ctx)

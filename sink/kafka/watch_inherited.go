@@ -84,7 +84,8 @@ const maxForeignTime = 16 * time.Minute
 func (w *watch) reportStuck(ctx context.Context, probes []*probe, timeout time.Duration) {
 	var stuck []*probe
 	w.applyProbes(probes, func(p *watchedPartition, r *probe) string {
-		if p.stable = max(p.stable, r.offset); p.isStuck() {
+		p.stable = max(p.stable, r.offset)
+		if p.isStuck() {
 			stuck = append(stuck, p.newProbe())
 		}
 		return ""
@@ -112,7 +113,7 @@ func (w *watch) isOwn(p *watchedPartition, other producer) bool {
 	if other.id == w.k.owner.id {
 		return other.epoch <= w.k.owner.epoch // a successor may have fenced this session
 	}
-	return slices.Contains(w.producerIDs, other.id) || p.committed.Span > 0 && other.id == p.committed.Producer
+	return slices.Contains(w.producerIDs, other.id) || (p.committed.Span > 0 && other.id == p.committed.Producer)
 }
 
 // isStuck reports whether a transaction of unknown outcome has blocked p since its baseline.

@@ -88,7 +88,8 @@ func (w *watch) writeManifest(in *interval, add func(key, value []byte)) {
 		}
 		value = w.predictEntry(in, part, p).appendTo(value)
 	}
-	if w.scratch = value; len(value) > 0 {
+	w.scratch = value
+	if len(value) > 0 {
 		add([]byte(manifestKey), value)
 	}
 }
@@ -101,7 +102,7 @@ func (w *watch) predictEntry(in *interval, part *partition, p *watchedPartition)
 		e.minEnd, last = p.open.next(), w.k.batcher.active
 	}
 	classic := w.txn.protocol == protocolV1{} // with KIP-890, each transaction starts at sequence number 0
-	if classic || in == w.k.batcher.active && part.owner == w.k.owner {
+	if classic || (in == w.k.batcher.active && part.owner == w.k.owner) {
 		e.sequence = part.sequence
 	}
 	for i := 0; ; i++ {
@@ -109,7 +110,8 @@ func (w *watch) predictEntry(in *interval, part *partition, p *watchedPartition)
 		if b == nil || !b.interval.closed {
 			return e
 		}
-		if e.minEnd += int64(b.records); b.interval != last {
+		e.minEnd += int64(b.records)
+		if b.interval != last {
 			e.minEnd, last = e.minEnd+1, b.interval
 		}
 		if i >= len(part.window) && (classic || b.interval == in) {
@@ -136,7 +138,8 @@ func (w *watch) readManifests(ctx context.Context) {
 			return
 		}
 		if reader.read(ctx, w.manifestsFrom, w.manifestsTo, func(r record) error {
-			if w.manifestsFrom = r.offset + 1; string(r.key) == manifestKey {
+			w.manifestsFrom = r.offset + 1
+			if string(r.key) == manifestKey {
 				w.withLock(func() { applyManifest(r, topics) })
 			}
 			return nil

@@ -78,7 +78,8 @@ func TestManifest_PredictsEachCommit(t *testing.T) {
 						continue
 					}
 					e := left[0]
-					if left = left[1:]; e.minEnd != h.baseOffset()+1 || !e.endsWith(last) {
+					left = left[1:]
+					if e.minEnd != h.baseOffset()+1 || !e.endsWith(last) {
 						t.Fatalf("partition %d: the entry %+v belongs to the marker at %d", index, e, h.baseOffset())
 					}
 					if s := newCommitSearch(e, extent{}); s.advance(fetchFrom(part.RecordBatches, s.next), e, part.HighWatermark) || s.pending || s.next != e.minEnd {
@@ -163,7 +164,8 @@ func TestWatch_CompletesUnrecordedCommit(t *testing.T) {
 		c.forgetCommit(t)
 		ended := hideMarker(fake, 7)
 		c.start(t)
-		if virtual.Sleep(5 * time.Second); !ended.Load() {
+		virtual.Sleep(5 * time.Second)
+		if !ended.Load() {
 			t.Error("the transaction still hangs")
 		}
 		c.expectOnce(t, causeShort)

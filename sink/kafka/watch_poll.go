@@ -29,7 +29,8 @@ const (
 
 // Check implements [mark.Watch].
 func (w *watch) Check(ctx context.Context) error {
-	if w.withLock(w.load); len(w.topics) > 0 {
+	w.withLock(w.load)
+	if len(w.topics) > 0 {
 		w.checkLoaded(ctx)
 	}
 	if err := w.cfg.Recorder.Sync(ctx); err != nil {
@@ -126,7 +127,8 @@ func (w *watch) lacksLeaders() bool {
 
 func (w *watch) checkPartitions(ctx context.Context) {
 	if w.lacksManifests() {
-		if w.readManifests(ctx); !w.awaitRound(ctx) {
+		w.readManifests(ctx)
+		if !w.awaitRound(ctx) {
 			return
 		}
 	}
@@ -171,7 +173,7 @@ func (w *watch) hasSuspects() (topics, partitions bool) {
 	w.k.mu.Lock()
 	defer w.k.mu.Unlock()
 	for _, t := range w.topics {
-		topics = topics || t.missing && t.stored
+		topics = topics || (t.missing && t.stored)
 		partitions = partitions || slices.ContainsFunc(t.partitions, (*watchedPartition).isSuspect)
 	}
 	return topics, partitions
@@ -244,7 +246,8 @@ func (w *watch) applyTopic(t *watchedTopic, origin topicOrigin, m *kmsg.Metadata
 		t.applyLeaders(m)
 		// A restored topic lacks the partitions that were added later.
 		t.missing = slices.ContainsFunc(t.partitions[len(m.Partitions):], func(p *watchedPartition) bool { return p.committed.End > 0 })
-		if cause = causeTruncated; w.observeCount(t, len(m.Partitions)) {
+		cause = causeTruncated
+		if w.observeCount(t, len(m.Partitions)) {
 			return causeKeysMoved
 		}
 	}
@@ -269,7 +272,8 @@ func (t *watchedTopic) applyLeaders(m *kmsg.MetadataResponseTopic) {
 			continue
 		}
 		p := t.partitions[now.Partition]
-		if p.leader = max(now.Leader, anyBroker); p.epoch >= 0 && p.epoch != now.LeaderEpoch {
+		p.leader = max(now.Leader, anyBroker)
+		if p.epoch >= 0 && p.epoch != now.LeaderEpoch {
 			if p.unread.Bytes > 0 {
 				continue // the next check after that fetch finds the change again
 			}
@@ -289,7 +293,8 @@ func (w *watch) checkStableOffsets(ctx context.Context) (blocked []*probe) {
 		p.stable = max(p.stable, r.offset)
 		switch e := p.checked; {
 		case r.offset < e.End:
-			if p.suspect = e.End; e.Span > 0 && r.offset == e.first() && e.End == r.committed.End {
+			p.suspect = e.End
+			if e.Span > 0 && r.offset == e.first() && e.End == r.committed.End {
 				blocked = append(blocked, r)
 			}
 		case r.offset > 0 && p.acknowledgedEnd() == 0 && !w.isWriting(p):
@@ -333,7 +338,7 @@ func (w *watch) confirmTruncated(ctx context.Context) bool {
 // isWriting reports whether the sink has records for p that are not committed yet.
 func (w *watch) isWriting(p *watchedPartition) bool {
 	t := w.k.topics[p.topic.name]
-	return p.open.End > 0 || t != nil && int(p.index) < len(t.partitions) && t.partitions[p.index].hasPending()
+	return p.open.End > 0 || (t != nil && int(p.index) < len(t.partitions) && t.partitions[p.index].hasPending())
 }
 
 // newProbes returns probes of the matching partitions that have a leader.

@@ -54,7 +54,8 @@ func forEachLeader(ctx context.Context, probes []*probe, send func(context.Conte
 	defer cancel()
 	groups := map[int32]*leaderProbes{}
 	for _, r := range probes {
-		if r.err = kafkago.LeaderNotAvailable; r.leader == anyBroker {
+		r.err = kafkago.LeaderNotAvailable
+		if r.leader == anyBroker {
 			continue
 		}
 		g := groups[r.leader]

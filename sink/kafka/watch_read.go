@@ -44,7 +44,8 @@ func (w *watch) readRecords(ctx context.Context) (enlarged bool) {
 	lastBatch := func(r *probe) (int64, int32) {
 		return r.unread.End - 1, int32(max(r.unread.fetchBytes(), r.refetchBytes))
 	}
-	if w.k.client.probeRecords(ctx, probes[:n], lastBatch); ctx.Err() != nil {
+	w.k.client.probeRecords(ctx, probes[:n], lastBatch)
+	if ctx.Err() != nil {
 		return false
 	}
 	denied := func(r *probe) bool {
@@ -56,7 +57,8 @@ func (w *watch) readRecords(ctx context.Context) (enlarged bool) {
 		if denied(r) {
 			cause, again = p.countMarkers(r.offset)
 		}
-		if size := max(r.unread.fetchBytes(), r.refetchBytes); omitsBatch(r.fetched, r.unread) {
+		size := max(r.unread.fetchBytes(), r.refetchBytes)
+		if omitsBatch(r.fetched, r.unread) {
 			p.refetchBytes, enlarged = min(16*size, maxUnreadBytes), enlarged || size < maxUnreadBytes
 		}
 		if !again {
@@ -94,7 +96,7 @@ func inspectFetched(e extent, f *kmsg.FetchResponseTopicPartition, stable int64)
 	}
 	if err := codeError(f.ErrorCode); err != nil {
 		// Unless a check has seen the offset, it may be missing from the end, and other records may take it.
-		return "", shouldRefetch(err) || errors.Is(err, kafkago.OffsetOutOfRange) && stable < e.End
+		return "", shouldRefetch(err) || (errors.Is(err, kafkago.OffsetOutOfRange) && stable < e.End)
 	}
 	for _, aborted := range f.AbortedTransactions {
 		if aborted.ProducerID == e.Producer && e.first() <= aborted.FirstOffset && aborted.FirstOffset < e.End {
@@ -104,7 +106,7 @@ func inspectFetched(e extent, f *kmsg.FetchResponseTopicPartition, stable int64)
 	// Compaction may remove the batch, but does not change its offsets or its producer.
 	h, _, ok := cutBatch(f.RecordBatches)
 	if ok && !h.isLegacy() && h.baseOffset() < e.End && e.End <= h.lastOffset()+1 &&
-		(h.attributes()&attrControl != 0 || h.producerID() >= 0 && h.producerID() != e.Producer) {
+		(h.attributes()&attrControl != 0 || (h.producerID() >= 0 && h.producerID() != e.Producer)) {
 		return causeTruncated, false
 	}
 	return "", !ok

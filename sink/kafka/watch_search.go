@@ -90,14 +90,16 @@ func (s *commitSearch) advance(f *kmsg.FetchResponseTopicPartition, e manifestEn
 			s.pending = false
 			return false
 		}
-		if s.next = max(s.next, h.lastOffset()+1); h.producerID() != e.owner.id {
+		s.next = max(s.next, h.lastOffset()+1)
+		if h.producerID() != e.owner.id {
 			continue
 		}
 		if s.complete && h.isCommitMarker() {
 			s.pending = false
 			return false
 		}
-		if s.complete = e.endsWith(h); h.producer().epoch > e.owner.epoch {
+		s.complete = e.endsWith(h)
+		if h.producer().epoch > e.owner.epoch {
 			s.next = s.end
 		}
 	}

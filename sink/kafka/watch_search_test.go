@@ -50,7 +50,8 @@ func (c *watchedConnector) commitAndCrash(t *testing.T, lost bool) {
 func (c *watchedConnector) expectCommit(owner producer, n int32) {
 	p := c.watch.topics[c.topic.Name].partitions[0]
 	e := &p.manifest
-	if e.owner, e.minEnd = owner, e.minEnd+int64(n)+1; c.target.Classic {
+	e.owner, e.minEnd = owner, e.minEnd+int64(n)+1
+	if c.target.Classic {
 		n += e.sequence
 	}
 	e.sequence = n
@@ -120,7 +121,8 @@ func TestWatch_SharedPartition(t *testing.T) {
 				c.takeOver(t)
 				c.write(t, 1)
 				c.writeAsOther(t, 5)
-				if c.commit(t); end == "no manifest" {
+				c.commit(t)
+				if end == "no manifest" {
 					c.watch.withLock(func() { c.watch.writesManifests = false })
 					c.commit(t)
 				}
@@ -209,7 +211,8 @@ func TestWatch_RefilledByLargerBatch(t *testing.T) {
 		var marked atomic.Int32
 		c.watch.cfg.Damaged = func(_ string, topics []string) { marked.Add(int32(len(topics))) }
 		c.watch.Start(nil)
-		if virtual.Sleep(time.Second); marked.Load() != 12 {
+		virtual.Sleep(time.Second)
+		if marked.Load() != 12 {
 			t.Errorf("marked %d of 12 topics", marked.Load())
 		}
 	})
@@ -244,7 +247,8 @@ func TestWatch_SearchesLargeBatches(t *testing.T) {
 		c.start(t)
 		virtual.Sleep(2 * time.Second)
 		scanned := c.watch.newProbes(func(p *watchedPartition) bool { return p.search.complete && !p.search.pending })
-		if c.expect(t); len(scanned) != 121 {
+		c.expect(t)
+		if len(scanned) != 121 {
 			t.Errorf("found %d of 121 commits", len(scanned))
 		}
 	})
@@ -260,14 +264,18 @@ func encodeLog(t *testing.T, batches string) (log []byte, end int64) {
 			b.ProducerID, b.ProducerEpoch = 1, int16(epoch[0]-'0')
 			if sequence, err := strconv.Atoi(kind); err == nil {
 				b.FirstSequence, b.NumRecords, b.LastOffsetDelta = int32(sequence), 2, 1
-			} else if b.Attributes, b.NumRecords = attrControl, 0; kind != "empty" {
+			} else if kind == "empty" {
+				b.Attributes, b.NumRecords = attrControl, 0
+			} else {
+				b.Attributes = attrControl
 				r := kmsg.Record{Key: []byte{0, 0, 0, map[string]byte{"commit": 1}[kind]}}
 				r.Length = int32(len(r.AppendTo(nil)) - 1)
 				b.NumRecords, b.Records = 1, r.AppendTo(nil)
 			}
 		}
 		b.Length = int32(len(b.AppendTo(nil)) - offLeaderEpoch)
-		if end += int64(b.LastOffsetDelta) + 1; text != "gap" {
+		end += int64(b.LastOffsetDelta) + 1
+		if text != "gap" {
 			log = b.AppendTo(log)
 		}
 	}

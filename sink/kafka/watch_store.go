@@ -118,7 +118,8 @@ func (w *watch) setCommitted(p *watchedPartition, e extent, now time.Time) {
 }
 
 func (w *watch) queueEnds(t *watchedTopic, now time.Time) {
-	if t.changes++; w.unstored[t].IsZero() || now.Before(w.unstored[t]) {
+	t.changes++
+	if w.unstored[t].IsZero() || now.Before(w.unstored[t]) {
 		w.unstored[t] = now
 	}
 }
@@ -162,7 +163,8 @@ func (w *watch) pullEnds(maxBytes int, since time.Time) (ends map[string]string,
 		w.k.mu.Lock()
 		defer w.k.mu.Unlock()
 		for t, changes := range pulled {
-			if w.unstored[t] = now; t.changes == changes {
+			w.unstored[t] = now
+			if t.changes == changes {
 				delete(w.unstored, t)
 			}
 		}

@@ -235,7 +235,8 @@ func TestWatch_Hanging(t *testing.T) {
 		for _, key := range []kmsg.Key{kmsg.FindCoordinator, kmsg.DescribeTransactions} {
 			fake.ControlKey(int16(key), func(kmsg.Request) (kmsg.Response, error, bool) { return nil, io.EOF, true })
 		}
-		if virtual.Sleep(40 * time.Second); !ended.Load() {
+		virtual.Sleep(40 * time.Second)
+		if !ended.Load() {
 			t.Error("the transaction still hangs")
 		}
 	})
@@ -280,7 +281,7 @@ func TestWatch_RequestBudget(t *testing.T) {
 		var mu sync.Mutex
 		last, total := map[int32]time.Time{}, 0
 		fake.Control(func(r kmsg.Request) (kmsg.Response, error, bool) {
-			if m, ok := r.(*kmsg.MetadataRequest); ok && len(m.Topics) == 0 || // sent by kafka-go
+			if m, ok := r.(*kmsg.MetadataRequest); (ok && len(m.Topics) == 0) || // sent by kafka-go
 				slices.Contains([]kmsg.Key{kmsg.ApiVersions, kmsg.Produce, kmsg.AddPartitionsToTxn, kmsg.EndTxn, kmsg.DescribeTransactions}, kmsg.Key(r.Key())) {
 				return nil, nil, false
 			}
@@ -304,7 +305,8 @@ func TestWatch_RequestBudget(t *testing.T) {
 			return n
 		}
 		busy, idle := count(1), count(0)
-		if t.Logf("requests to three brokers in two minutes: %d busy, %d idle", busy, idle); idle == 0 || idle >= busy {
+		t.Logf("requests to three brokers in two minutes: %d busy, %d idle", busy, idle)
+		if idle == 0 || idle >= busy {
 			t.Error("an idle connector must check, but less often")
 		}
 	})

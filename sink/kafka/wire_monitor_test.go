@@ -130,7 +130,8 @@ func (c *monitoredConn) observeRequest(frame []byte) {
 	case *kmsg.EndTxnRequest:
 		c.m.ending = true
 		for name, p := range c.m.partitions {
-			if p.accepted = false; p.inFlight > 0 || p.retry && req.Commit {
+			p.accepted = false
+			if p.inFlight > 0 || (p.retry && req.Commit) {
 				c.m.t.Errorf("%v: EndTxn with %d batches in flight; retry pending: %t", name, p.inFlight, p.retry)
 			}
 		}

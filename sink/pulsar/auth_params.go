@@ -111,7 +111,7 @@ func (p *parser) parseOAuth2() {
 	a.method = "token"
 	a.issuer, a.audience, a.scope = params["issuerUrl"], params["audience"], params["scope"]
 	a.issuerTrust.propertyFile = p.parsePath(authParams, params["trustCertsFilePath"])
-	if u, err := url.Parse(a.issuer); err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && u.Scheme != "http" {
+	if u, err := url.Parse(a.issuer); err != nil || u.Host == "" || u.User != nil || (u.Scheme != "https" && u.Scheme != "http") {
 		p.failf(authParams, "issuerUrl must be an HTTPS or HTTP URL without a user")
 	}
 	if t := params["type"]; t != "" && t != "client_credentials" {

@@ -25,7 +25,7 @@ func parseEntryID(m protoMessage) entryID { return entryID{m.long(idLedger), m.l
 func (e entryID) String() string { return fmt.Sprintf("%d:%d", e.ledger, e.entry) }
 
 func (e entryID) before(other entryID) bool {
-	return e.ledger < other.ledger || e.ledger == other.ledger && e.entry < other.entry
+	return e.ledger < other.ledger || (e.ledger == other.ledger && e.entry < other.entry)
 }
 
 // entry is the unit that a broker stores: a message, a chunk or a batch. The metadata of a batch

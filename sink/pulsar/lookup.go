@@ -47,7 +47,8 @@ func dialTopic(ctx context.Context, cfg Config, tokens *tokenSource, topic strin
 			return p, err
 		}
 		to, err = p.lookUp(ctx, topic, cfg.client.ListenerName, to.authoritative)
-		if p.close(); err != nil {
+		p.close()
+		if err != nil {
 			return nil, err
 		}
 		cfg.addresses, cfg.proxyTarget = []string{to.broker}, ""

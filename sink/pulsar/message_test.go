@@ -67,7 +67,8 @@ func TestSetMetadata(t *testing.T) {
 		{testRecord{headers: []string{"cdcd.message.id", "1", "cdcd.message.id", "2"}}, false, "", map[string]string{"cdcd.message.id": "1"}},
 	} {
 		to := sink{Target: Target{Config: Config{nullKey: "default"}, BinaryKeys: c.binary}}
-		if to.setMetadata(&m, batchOf(c.record), 0, &cache); m.Key != c.key || !maps.Equal(m.Properties, c.properties) {
+		to.setMetadata(&m, batchOf(c.record), 0, &cache)
+		if m.Key != c.key || !maps.Equal(m.Properties, c.properties) {
 			t.Errorf("%q: got %q %q, want %q %q", c.record, m.Key, m.Properties, c.key, c.properties)
 		}
 	}

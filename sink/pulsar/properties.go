@@ -189,7 +189,7 @@ func (p *parser) parseServiceURL() {
 
 func parseAddress(host, defaultPort string) (address string, ok bool) {
 	u, err := url.Parse("//" + host)
-	if err != nil || u.Host != host || u.Hostname() == "" || strings.Contains(u.Hostname(), ":") && host[0] != '[' {
+	if err != nil || u.Host != host || u.Hostname() == "" || (strings.Contains(u.Hostname(), ":") && host[0] != '[') {
 		return "", false
 	}
 	port := cmp.Or(u.Port(), defaultPort)

@@ -113,7 +113,7 @@ func MergeProperties(node, connector map[string]string) map[string]string {
 	ownBrokers := slices.Contains(replaced, serviceURL)
 	for spelling, value := range node {
 		name, _ := canonicalName(spelling)
-		if slices.Contains(replaced, name) || ownBrokers && strings.HasPrefix(name, "client.") {
+		if slices.Contains(replaced, name) || (ownBrokers && strings.HasPrefix(name, "client.")) {
 			continue
 		}
 		merged[spelling] = value

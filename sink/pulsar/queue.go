@@ -53,7 +53,8 @@ func (s *sink) recycle(p *pending) {
 
 // setPayload copies value, and preserves the difference between null and empty.
 func (p *pending) setPayload(value []byte) {
-	switch p.buffer = append(p.buffer[:0], value...); {
+	p.buffer = append(p.buffer[:0], value...)
+	switch {
 	case value == nil:
 		p.message.Payload = nil
 	case len(value) == 0:
@@ -129,7 +130,8 @@ func (q *queue) pushFlush() <-chan struct{} {
 
 func (q *queue) linkDone(p *pending) {
 	p.done.Store(true)
-	if q.link(p); q.head == p {
+	q.link(p)
+	if q.head == p {
 		notify(q.ready)
 	}
 }
@@ -141,7 +143,8 @@ func (q *queue) pop(dst []*pending) []*pending {
 	defer q.mu.Unlock()
 	end := 0
 	for p := q.head; p != nil && p.done.Load() && (end == 0 || p.flushed == nil); p = p.next {
-		if dst = append(dst, p); p.commit != nil {
+		dst = append(dst, p)
+		if p.commit != nil {
 			end = len(dst)
 		}
 	}
@@ -150,7 +153,8 @@ func (q *queue) pop(dst []*pending) []*pending {
 		dst = dst[:end]
 	}
 	for _, p := range dst {
-		if q.head = p.next; p.partition != nil {
+		q.head = p.next
+		if p.partition != nil {
 			q.bytes -= p.bytes
 			p.partition.slots -= p.slots
 			if p.large {

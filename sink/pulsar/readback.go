@@ -52,7 +52,7 @@ func (s *sink) findStart(ctx context.Context, r *reader, id partitionID) (first 
 	stored := s.recovery.stored.partitions
 	bookmark, bookmarked := stored[id]
 	if bookmarked {
-		if first, err = r.seek(ctx, bookmark.entryID, 1); err != nil || first != nil && first.id == bookmark.entryID {
+		if first, err = r.seek(ctx, bookmark.entryID, 1); err != nil || (first != nil && first.id == bookmark.entryID) {
 			return first, false, err
 		}
 	}

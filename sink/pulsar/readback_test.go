@@ -50,7 +50,8 @@ func TestReadBack_Encodings(t *testing.T) {
 			s := c.open()
 			c.skipped = 0
 			c.must(s.Append(t.Context(), batchOf(records...)), s.Flush(t.Context()))
-			if c.close(s); c.skipped != len(records)-3 {
+			c.close(s)
+			if c.skipped != len(records)-3 {
 				t.Fatalf("skipped %d of %d messages", c.skipped, len(records)-3)
 			}
 		}
@@ -110,7 +111,8 @@ func TestReadBack_DeletedMessages(t *testing.T) {
 			c.runSession(test.committed, 20)
 			test.change(c)
 			c.close(c.open()) // an idle session changes nothing
-			if c.runSession(30, 30); c.skipped != test.skipped {
+			c.runSession(30, 30)
+			if c.skipped != test.skipped {
 				t.Errorf("skipped %d messages, want %d", c.skipped, test.skipped)
 			}
 			if test.committed+test.skipped < 20 {
@@ -158,7 +160,8 @@ func TestReadBack_Warnings(t *testing.T) {
 	c.expectWarnings(reasonLate, reasonOrder)
 
 	c.to.Config.namespace += "2"
-	if c.open(); c.logs.FilterMessageSnippet("namespace has changed").Len() != 1 {
+	c.open()
+	if c.logs.FilterMessageSnippet("namespace has changed").Len() != 1 {
 		t.Errorf("warnings for another namespace: %v", c.logs.All())
 	}
 }

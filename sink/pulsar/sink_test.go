@@ -383,7 +383,8 @@ func TestSink_AddedPartitions(t *testing.T) {
 	s.topics["t"].listedAt = time.Time{}
 	c.must(c.append(s, 7, 14), s.Flush(t.Context()))
 	c.close(s)
-	if c.expectChanges(14); len(c.broker.Consume(t, c.path("t-partition-1"))) != 3 {
+	c.expectChanges(14)
+	if len(c.broker.Consume(t, c.path("t-partition-1"))) != 3 {
 		t.Error("the new partition did not receive its three keys")
 	}
 	c.runSession(7, 7)

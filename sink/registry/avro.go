@@ -88,6 +88,6 @@ func sameForm(a, b string) bool {
 	return slices.EqualFunc(listTypes(x.Root(), ""), listTypes(y.Root(), ""), func(s, t scopedType) bool {
 		name, scale := logicalType(s.SchemaNode)
 		otherName, otherScale := logicalType(t.SchemaNode)
-		return name == "" || otherName == "" || name == otherName && scale == otherScale
+		return name == "" || otherName == "" || (name == otherName && scale == otherScale)
 	})
 }

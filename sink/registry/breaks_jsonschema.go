@@ -52,7 +52,8 @@ func compareJSONSchemas(reader, writer jsonSchema, at string) (all []Incompatibi
 	for _, name := range slices.Compact(names) {
 		r, read := reader.Properties[name]
 		w, written := writer.Properties[name]
-		switch field := strings.TrimPrefix(at+"."+name, "."); {
+		field := strings.TrimPrefix(at+"."+name, ".")
+		switch {
 		case read && written:
 			all = append(all, compareJSONSchemas(r, w, field)...)
 		case read && writer.AdditionalProperties == nil:

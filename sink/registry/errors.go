@@ -132,7 +132,7 @@ func parseErrorCode(body []byte) int {
 // isUnavailable reports whether an error response is from a read-only registry, or from a gateway
 // that has no route to the registry.
 func isUnavailable(status int, body []byte) bool {
-	return parseErrorCode(body) == codeReadOnly || parseErrorName(body) == nameReadOnly || status == http.StatusNotFound && !json.Valid(body)
+	return parseErrorCode(body) == codeReadOnly || parseErrorName(body) == nameReadOnly || (status == http.StatusNotFound && !json.Valid(body))
 }
 
 // isTransient reports whether a request that failed with this HTTP status should be retried.
@@ -177,7 +177,7 @@ func withoutSchemas(text string) string {
 // the schemas itself, because registries report the fields in different formats, or not at all.
 func (c *Client) annotateConflict(ctx context.Context, s Schema, err error) error {
 	refused, ok := errors.AsType[*RefusedError](err)
-	if !ok || refused.unavailable || c.cfg.Glue != nil || refused.Status != http.StatusConflict && !refused.violatesRule {
+	if !ok || refused.unavailable || c.cfg.Glue != nil || (refused.Status != http.StatusConflict && !refused.violatesRule) {
 		return err
 	}
 	var latest string

@@ -108,7 +108,7 @@ func TestRefused(t *testing.T) {
 		c := New(Config{Name: "key.converter", URLs: []string{base}, Header: http.Header{"Authorization": {secret}}})
 		_, err := c.ID(t.Context(), key)
 		refused, ok := errors.AsType[*RefusedError](err)
-		if !ok || asked.Load() != 1 && status != http.StatusConflict || strings.Contains(err.Error(), secret) {
+		if !ok || (asked.Load() != 1 && status != http.StatusConflict) || strings.Contains(err.Error(), secret) {
 			t.Fatalf("%d requests, %v", asked.Load(), err)
 		}
 		for _, w := range append(want, "key.converter", key.Subject) {
@@ -166,7 +166,7 @@ func TestRules(t *testing.T) {
 	f := func(cfg Config, rules string, refused bool) {
 		t.Helper()
 		cfg.URLs = []string{server(t, answers(200, fmt.Sprintf(`{"id":9,"schema":%q,"ruleSet":{%s}}`, schemaText, rules)))}
-		if _, err := New(cfg).ID(t.Context(), key); (err != nil) != refused || refused && !strings.Contains(err.Error(), `rule "r"`) {
+		if _, err := New(cfg).ID(t.Context(), key); (err != nil) != refused || (refused && !strings.Contains(err.Error(), `rule "r"`)) {
 			t.Errorf("find %d, %s: %v", cfg.Find, rules, err)
 		}
 	}

@@ -25,7 +25,7 @@ type rule struct {
 // Source: AbstractKafkaSchemaSerDe.executeRules.
 func (c *Client) checkRules(s Schema, rules ruleSet) error {
 	for _, r := range slices.Concat(rules.DomainRules, rules.EncodingRules) {
-		if r.Mode != "WRITE" && r.Mode != "WRITEREAD" || c.isDisabled(r, rules.EnableAt) {
+		if (r.Mode != "WRITE" && r.Mode != "WRITEREAD") || c.isDisabled(r, rules.EnableAt) {
 			continue
 		}
 		// Ignore the rule if the schema ID is only looked up, because Confluent's converters

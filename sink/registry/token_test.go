@@ -38,7 +38,8 @@ func TestOAuth_TokenLifecycle(t *testing.T) {
 		})
 		base := server(t, func(w http.ResponseWriter, r *http.Request) {
 			token := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "+secret)
-			if sent = append(sent, token); strings.Contains(c.revoked, token) {
+			sent = append(sent, token)
+			if strings.Contains(c.revoked, token) {
 				w.WriteHeader(http.StatusUnauthorized)
 			}
 			_, _ = fmt.Fprintf(w, `{"id":1,"message":%q}`, r.Header.Get("Authorization"))

@@ -25,7 +25,7 @@ func TestRedirect(t *testing.T) {
 			}
 		})
 		id, err := New(Config{URLs: []string{base}, Header: http.Header{"Authorization": {secret}}}).ID(t.Context(), key)
-		if want == "" && id != 7 || want != "" && (err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), secret)) {
+		if (want == "" && id != 7) || (want != "" && (err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), secret))) {
 			t.Errorf("%d to %s: id %d, error %v; want %q", status, location, id, err, want)
 		}
 	}

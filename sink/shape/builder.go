@@ -113,7 +113,8 @@ func (b *Builder) addStep(t step) {
 // flush attaches the buffered per-event values and literal text to the last step of the
 // program.
 func (b *Builder) flush() {
-	if b.flushFields(); len(b.text) == 0 {
+	b.flushFields()
+	if len(b.text) == 0 {
 		return
 	}
 	if len(b.steps) == 0 {
@@ -143,7 +144,8 @@ func (b *Builder) flushFields() {
 		b.steps = append(b.steps, step{})
 	}
 	last := &b.steps[len(b.steps)-1]
-	if last.shared = len(b.ends) + 1; long {
+	last.shared = len(b.ends) + 1
+	if long {
 		last.text, first.text = first.text, nil
 	}
 	b.shared = append(b.shared, b.pending...)

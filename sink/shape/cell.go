@@ -98,7 +98,7 @@ func LeadingColumns(parts []*Node) (n int) {
 	var image Image
 	for _, part := range parts {
 		c, ok := part.Source.(*Column)
-		if !ok || n > 0 && c.Image != image {
+		if !ok || (n > 0 && c.Image != image) {
 			break
 		}
 		image = c.Image

@@ -59,7 +59,8 @@ func (l DecimalReading) Unscaled(v *event.Value, b *[40]byte) ([]byte, bool) {
 		binary.BigEndian.PutUint64(b[1:9], v.Num)
 		n = b[:9]
 	}
-	if n = trimSignExtension(n); l.Shift > 0 {
+	n = trimSignExtension(n)
+	if l.Shift > 0 {
 		n = l.shiftBytes(n, b)
 	}
 	return n, true
@@ -94,7 +95,7 @@ func (l DecimalReading) appendShift(digits []byte) []byte {
 
 // trimSignExtension removes leading bytes that only repeat the sign.
 func trimSignExtension(b []byte) []byte {
-	for len(b) > 1 && (b[0] == 0 && b[1] < 0x80 || b[0] == 0xff && b[1] >= 0x80) {
+	for len(b) > 1 && ((b[0] == 0 && b[1] < 0x80) || (b[0] == 0xff && b[1] >= 0x80)) {
 		b = b[1:]
 	}
 	return b

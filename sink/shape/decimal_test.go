@@ -95,7 +95,7 @@ func comparePacked(t *testing.T, l DecimalReading, n *big.Int) {
 	if bytes[0] >= 0x80 {
 		back.Sub(back, new(big.Int).Lsh(big.NewInt(1), uint(8*len(bytes))))
 	}
-	if back.Cmp(n) != 0 || len(bytes) > 1 && n.BitLen()/8+1 < len(bytes) {
+	if back.Cmp(n) != 0 || (len(bytes) > 1 && n.BitLen()/8+1 < len(bytes)) {
 		t.Fatalf("%s of %+v: got %s in %d bytes", n, l, back, len(bytes))
 	}
 	want := new(big.Rat).SetFrac(n, new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(l.Scale)), nil)).FloatString(l.Scale)

@@ -95,7 +95,7 @@ func unicodeEscape(u uint16) string {
 }
 
 func isAlphanumeric(u uint16) bool {
-	return 'a' <= u && u <= 'z' || 'A' <= u && u <= 'Z' || '0' <= u && u <= '9'
+	return ('a' <= u && u <= 'z') || ('A' <= u && u <= 'Z') || ('0' <= u && u <= '9')
 }
 func isFieldUnit(u uint16) bool           { return isAlphanumeric(u) || u == '_' }
 func isFullNameUnit(u uint16) bool        { return isFieldUnit(u) || u == '.' }

@@ -35,7 +35,7 @@ func chooseSubstitute(kind event.Kind, hasServerDefault, hasPlaceholder bool) (s
 
 // isUnknown reports whether the row image omits a value and no server default determines it.
 func isUnknown(kind event.Kind, hasServerDefault bool) bool {
-	return kind == event.Absent || kind == event.Default && !hasServerDefault
+	return kind == event.Absent || (kind == event.Default && !hasServerDefault)
 }
 
 var (

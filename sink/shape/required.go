@@ -39,7 +39,7 @@ func (n *Node) rejectNull(field *Field) *Node {
 		return n.RejectNullFields()
 	}
 	_, computed := n.Source.(Computed)
-	if n.Schema.Optional || n.Schema.Default != nil || !computed && !n.IsNull() {
+	if n.Schema.Optional || n.Schema.Default != nil || (!computed && !n.IsNull()) {
 		return n
 	}
 	return &Node{Schema: n.Schema, Source: Computed(func(r *Row) (Value, error) {

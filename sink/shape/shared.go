@@ -125,7 +125,8 @@ func (p *Program) updateShared(s *EventCache, e *Event) bool {
 				continue
 			}
 			replaced := f.decimal && ok && old.known && digits.Replace(s.text[old.at:old.end], old.number, n)
-			if old.number, old.known = n, ok; replaced {
+			old.number, old.known = n, ok
+			if replaced {
 				continue
 			}
 		case f.word != nil:

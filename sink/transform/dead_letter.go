@@ -44,7 +44,7 @@ func (chain Chain) HidesField(field string) (hidden bool) {
 			delimiters = append(delimiters, t.delimiter)
 		}
 	}
-	return hidden || removed[keySide] && removed[valueSide]
+	return hidden || (removed[keySide] && removed[valueSide])
 }
 
 // newNames returns the new names of the renamed fields that match.
@@ -65,7 +65,7 @@ func (chain Chain) KeepingTombstones(onDelete bool) Chain {
 	for i := range kept {
 		// With route.by.field, only the delete has the column that names the topic.
 		u, ok := kept[i].currentTransform().(*unwrap)
-		if !ok || u.routeBy != "" || u.onDelete != deleteTombstone && u.onDelete != deleteToNull {
+		if !ok || u.routeBy != "" || (u.onDelete != deleteTombstone && u.onDelete != deleteToNull) {
 			continue
 		}
 		kept[i].Transform, kept[i].Predicate, last = keepTombstone{u}, asDelete(kept[i].Predicate), i
@@ -78,7 +78,8 @@ func (chain Chain) KeepingTombstones(onDelete bool) Chain {
 		case drop:
 			kept[i].Predicate = asDelete(kept[i].Predicate)
 		case *filter:
-			if keeping := *t; t.nullHandling == "drop" {
+			keeping := *t
+			if t.nullHandling == "drop" {
 				keeping.nullHandling = "keep"
 				kept[i].Transform = &keeping
 			}

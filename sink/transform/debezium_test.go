@@ -102,7 +102,8 @@ func transformChange(op string, legacyKeys bool, specs ...string) (string, error
 func describeChange(r *Record, row *shape.Row) (string, error) {
 	description := "topic=" + r.Topic
 	for _, part := range append([]Header{{"partition", r.Partition}, {"time", r.Timestamp}, {"key", r.Key}, {"value", r.Value}}, r.Headers...) {
-		if description += " " + part.Name + "="; part.Value == nil {
+		description += " " + part.Name + "="
+		if part.Value == nil {
 			description += "null"
 			continue
 		}
@@ -241,7 +242,8 @@ func FuzzSwapCoordinates(f *testing.F) {
 	f.Fuzz(func(t *testing.T, wkb []byte) {
 		swapped := bytes.Clone(wkb)
 		swapCoordinates(swapped)
-		if swapCoordinates(swapped); !bytes.Equal(swapped, wkb) {
+		swapCoordinates(swapped)
+		if !bytes.Equal(swapped, wkb) {
 			t.Errorf("got %x, want %x", swapped, wkb)
 		}
 	})

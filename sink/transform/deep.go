@@ -23,7 +23,8 @@ func (t fieldMapper) Apply(c *Context, r *Record) (bool, error) {
 	if n == nil || n.Schema.Kind != shape.Struct {
 		return true, nil
 	}
-	if r.Value = t.mapStruct(n, !c.legacyKeys); c.legacyKeys {
+	r.Value = t.mapStruct(n, !c.legacyKeys)
+	if c.legacyKeys {
 		r.Value = cmp.Or(t(n), r.Value)
 	}
 	return true, nil

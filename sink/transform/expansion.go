@@ -269,7 +269,8 @@ func (x *expander) inferArray(i int32) (*shape.Schema, error) {
 			items.Optional = false
 			x.mergeFields(items, other)
 		}
-		if delete(x.indexes, other); len(items.Fields) > maxPayloadFields {
+		delete(x.indexes, other)
+		if len(items.Fields) > maxPayloadFields {
 			return nil, errPayloadFields
 		}
 	}

@@ -178,7 +178,7 @@ func FuzzExpansion(f *testing.F) {
 	f.Add(`[{"a":[1]},{"a":{"b":2}},{` + numbered(20, `"k%d":{}`) + `}]`)
 	f.Fuzz(func(t *testing.T, payload string) {
 		s, v, _ := expandPayload(t, payload)
-		if !fitsSchema(&v, s) || s.Kind == shape.String && string(v.Bytes) != payload {
+		if !fitsSchema(&v, s) || (s.Kind == shape.String && string(v.Bytes) != payload) {
 			t.Errorf("a value of kind %d under schema %v", v.Kind, s)
 		}
 	})

@@ -79,7 +79,8 @@ func (e *explorer) follow(answers []shape.Value, sampled bool) {
 			e.noteStep(s, r)
 		}
 		// A predicate may match the topics of other rows.
-		if e.step = s; applies || sampled && c.RowTopic != nil {
+		e.step = s
+		if applies || (sampled && c.RowTopic != nil) {
 			if err := e.noteFields(s, r); err != nil && applies {
 				e.noteError(&StepError{Name: s.Name, Err: err})
 			}
@@ -91,7 +92,7 @@ func (e *explorer) follow(answers []shape.Value, sampled bool) {
 		e.Conditions = append(e.Conditions, &shape.Node{Source: c.Asked})
 		choices, fixed := e.chooseAnswers(c.Asked)
 		for i, answer := range choices {
-			e.follow(append(slices.Clip(answers), answer), sampled || i >= fixed && answer.Kind == shape.String)
+			e.follow(append(slices.Clip(answers), answer), sampled || (i >= fixed && answer.Kind == shape.String))
 		}
 	}
 	if !keep {

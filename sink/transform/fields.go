@@ -57,7 +57,8 @@ func renamedList(o *Options, name, oldName string) []string {
 	}
 	// cdcd 0.2 merged both lists. Keep doing so in 0.2 compatibility mode, so that an upgrade
 	// does not expose excluded fields.
-	if o.affectsKey = true; o.changedSince02() {
+	o.affectsKey = true
+	if o.changedSince02() {
 		return append(list, old...)
 	}
 	o.warnings = append(o.warnings, OptionError{Name: oldName, Text: "has no effect if " + name + " is set, as in Kafka Connect"})
@@ -75,7 +76,7 @@ func (t *replaceField) Apply(_ *Context, r *Record) (bool, error) {
 	}
 	kept := fields{schema: f.schema}
 	for i, name := range f.names {
-		if slices.Contains(t.exclude, name) || len(t.include) > 0 && !slices.Contains(t.include, name) {
+		if slices.Contains(t.exclude, name) || (len(t.include) > 0 && !slices.Contains(t.include, name)) {
 			continue
 		}
 		if to, ok := t.renames[name]; ok {
@@ -208,7 +209,8 @@ func fieldPath(o *Options, name string) (path []string) {
 				return nil
 			}
 		}
-		if path = append(path, part); !more {
+		path = append(path, part)
+		if !more {
 			break
 		}
 		text = rest
@@ -285,7 +287,7 @@ func newSetSchemaMetadata(o *Options, s side) Transform {
 	if !t.hasName && !t.hasVersion {
 		o.addError("schema.name", "neither schema.name nor schema.version is set")
 	}
-	t.legacy = (t.replaceNull || t.hasVersion && t.version == 0) && o.changedSince02()
+	t.legacy = (t.replaceNull || (t.hasVersion && t.version == 0)) && o.changedSince02()
 	return t
 }
 
@@ -356,7 +358,8 @@ func (t *flatten) collectFields(into *fields, prefix string, n *shape.Node, opti
 			return fmt.Errorf("field %s: cannot flatten a MAP; remove the field with ReplaceField first", name)
 		}
 		s := *n.Schema.Fields[i].Schema
-		if s.Optional = nullable; !n.IsNull() || t.legacy { // field defaults do not apply if the parent struct is null
+		s.Optional = nullable
+		if !n.IsNull() || t.legacy { // field defaults do not apply if the parent struct is null
 			part = part.Defaulted()
 		}
 		into.names, into.parts = append(into.names, name), append(into.parts, withSchema(part, &s))

@@ -87,7 +87,8 @@ func swapCoordinates(b []byte) (rest []byte, ok bool) {
 	}
 	order := wkbByteOrder(b)
 	kind := order.Uint32(b[1:])
-	if b = b[wkbHeaderSize:]; kind&wkbHasSRID != 0 {
+	b = b[wkbHeaderSize:]
+	if kind&wkbHasSRID != 0 {
 		b = b[4:]
 	}
 	size := 16

@@ -108,7 +108,8 @@ func TestKeepLegacyKeys_OnlyStepsThatReachTheKey(t *testing.T) {
 func TestKeepLegacyKeys_BlanksAndOldListNames(t *testing.T) {
 	for _, line := range []string{"RegexRouter|regex=a |replacement=b", "ReplaceField$Value|exclude=m|blacklist=s", "EventRouter|route.topic.replacement=a "} {
 		asked := false
-		if parseSteps(t, line).KeepLegacyKeys(func(string) bool { asked = true; return true }); !asked {
+		parseSteps(t, line).KeepLegacyKeys(func(string) bool { asked = true; return true })
+		if !asked {
 			t.Errorf("%s has no legacy variant", line)
 		}
 	}

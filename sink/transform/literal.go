@@ -136,7 +136,8 @@ func (p *literalParser) parseList(depth int) (typedLiteral, error) {
 		if err != nil {
 			return item, err
 		}
-		if items = append(items, item); p.accept("]") {
+		items = append(items, item)
+		if p.accept("]") {
 			break
 		}
 		if !p.accept(",") {

@@ -17,7 +17,7 @@ func (s *Step) prepareNulls(c *Context, r *Record) error {
 	}
 	for _, side := range []side{keySide, valueSide} {
 		n := side.nodePtr(r)
-		if *n == nil || s.legacyKeys || !s.readsFields(side) && (s.Predicate == nil || side == keySide) {
+		if *n == nil || s.legacyKeys || (!s.readsFields(side) && (s.Predicate == nil || side == keySide)) {
 			continue
 		}
 		var err error

@@ -132,7 +132,8 @@ func (t *outbox) Apply(c *Context, r *Record) (bool, error) {
 		return false, err
 	}
 	t.placeHeadersAndPartition(c, r, row)
-	if r.Value = payload; t.hasPlacement(toEnvelope) {
+	r.Value = payload
+	if t.hasPlacement(toEnvelope) {
 		if r.Value, err = t.buildEnvelope(c, row, payload, string(route.Bytes)); err != nil {
 			return false, err
 		}
@@ -313,7 +314,7 @@ func (t *outbox) tombstoneIfEmpty(c *Context, r *Record, payload *shape.Node) er
 	}
 	empty, err := c.Ask(func(row *shape.Row) (shape.Value, error) {
 		v, err := payload.Value(row)
-		return shape.Flag(v.Null() || v.Kind == shape.String && isBlank(v.Bytes)), err
+		return shape.Flag(v.Null() || (v.Kind == shape.String && isBlank(v.Bytes))), err
 	})
 	if err == nil && empty.Num != 0 {
 		r.Value = nil

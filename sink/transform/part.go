@@ -54,7 +54,8 @@ func copyFields(n *shape.Node, replaceNull bool) (f fields, err error) {
 	}
 	f.schema, f.parts, f.isNull = n.Schema, slices.Clone(n.Open()), n.IsNull()
 	for i, field := range n.Schema.Fields {
-		if f.names = append(f.names, field.Name); f.isNull {
+		f.names = append(f.names, field.Name)
+		if f.isNull {
 			f.parts = append(f.parts, constantNode(field.Schema, shape.Value{}))
 		}
 		if replaceNull {

@@ -137,7 +137,7 @@ func (t *partitionRouting) hashFunction(s *shape.Schema) func(shape.Value) int32
 // isByteArray reports whether Java holds the values in a byte[], and not in a ByteBuffer or a
 // BigDecimal.
 func isByteArray(s *shape.Schema) bool {
-	return s.Kind == shape.Bytes && (s.Array || s.Name != "" && s.Name != shape.DecimalName)
+	return s.Kind == shape.Bytes && (s.Array || (s.Name != "" && s.Name != shape.DecimalName))
 }
 
 // hashCode returns Object.hashCode of a value. Java's hash of a byte[] or a Struct depends on

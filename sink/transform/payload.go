@@ -58,7 +58,7 @@ type jsonToken struct {
 // parseJSONDocument indexes the object or array at the start of text. Like Jackson, it
 // ignores the text after that value.
 func parseJSONDocument(text []byte) (jsonDocument, error) {
-	if len(text) == 0 || text[0] != '{' && text[0] != '[' {
+	if len(text) == 0 || (text[0] != '{' && text[0] != '[') {
 		return jsonDocument{}, errNotExpandable
 	}
 	d := jsonDocument{text: text}

@@ -49,7 +49,7 @@ func (t *recordSize) Apply(c *Context, r *Record) (bool, error) {
 		return true, nil
 	}
 	before, after := r.Value.Field(envelopeBefore), r.Value.Field(envelopeAfter)
-	if !isStruct(before) && !isStruct(after) || c.legacyKeys && isStruct(before) != isStruct(after) {
+	if (!isStruct(before) && !isStruct(after)) || (c.legacyKeys && isStruct(before) != isStruct(after)) {
 		return true, nil
 	}
 	envelope, err := copyFields(r.Value, false)

@@ -58,7 +58,7 @@ func newTimezone(o *Options) Transform {
 		option, t.items, t.include = "include.list", include, true
 	}
 	for _, item := range t.items {
-		if parts := javaSplit(item, ":"); parts[0] == "" || len(parts) > 3 || len(parts) == 3 && !isZoneScope(parts[0]) {
+		if parts := javaSplit(item, ":"); parts[0] == "" || len(parts) > 3 || (len(parts) == 3 && !isZoneScope(parts[0])) {
 			o.addError(option, "%q: want source:<table>[:<field>], topic:<topic>[:<field>] or <table or topic>:<field>", item)
 		}
 	}

@@ -80,7 +80,8 @@ func (u *unwrap) readRemovedOptions(o *Options) {
 			o.addError("delete.tombstone.handling.mode", "cannot be combined with the older options drop.tombstones and delete.handling.mode; remove them")
 		}
 		u.keepTombstones = !drops
-		if u.onDelete = mode; mode == "none" {
+		u.onDelete = mode
+		if mode == "none" {
 			u.onDelete = deleteToNull
 		}
 	}
@@ -144,7 +145,8 @@ func (u *unwrap) addHeaders(c *Context, r *Record, envelope *shape.Node) error {
 }
 
 func (u *unwrap) unwrapUpsert(c *Context, r *Record, envelope, after *shape.Node) (err error) {
-	if r.Value = after; u.onDelete == deleteRewrite {
+	r.Value = after
+	if u.onDelete == deleteRewrite {
 		if r.Value, err = u.markDeleted(after, "false"); err != nil {
 			return err
 		}

@@ -27,10 +27,12 @@ func TestPageCache_LimitsRendering(t *testing.T) {
 		if got := pollForMinute(50); got < 450 || got > 550 {
 			t.Errorf("50 pages were rendered %d times, want about every third refresh", got)
 		}
-		if pollForMinute(200); len(c.pages) > maxCachedPages {
+		pollForMinute(200)
+		if len(c.pages) > maxCachedPages {
 			t.Errorf("%d pages are cached", len(c.pages))
 		}
-		if pollForMinute(1); len(c.pages) != 1 {
+		pollForMinute(1)
+		if len(c.pages) != 1 {
 			t.Errorf("%d pages are cached after all but one were closed", len(c.pages))
 		}
 	})

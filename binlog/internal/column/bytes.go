@@ -58,7 +58,7 @@ func isText(t schema.Type) bool {
 
 // isBinary reports whether a string column holds binary data.
 func isBinary(def *schema.Column) bool {
-	return def.Charset == "binary" || def.Type >= schema.TypeBinary && def.Type <= schema.TypeLongBlob
+	return def.Charset == "binary" || (def.Type >= schema.TypeBinary && def.Type <= schema.TypeLongBlob)
 }
 
 // compileText sets up decoding for text in def's character set. MariaDB stores JSON as text, in

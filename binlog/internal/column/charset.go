@@ -54,7 +54,7 @@ func ToUTF8(charsetName, text string) (string, error) {
 // toUTF8 converts b to UTF-8 in the scratch buffer. It returns b itself if no conversion is
 // needed.
 func (c *charset) toUTF8(r *Cursor, b []byte) []byte {
-	if c.transcode == nil || c.ascii && isASCII(b) {
+	if c.transcode == nil || (c.ascii && isASCII(b)) {
 		return b
 	}
 	if len(b) >= largebuf.Threshold {

@@ -45,14 +45,14 @@ func (Literals) Stores(charset, text string) bool {
 // encode converts text from UTF-8 to character set c. It returns false unless every character
 // has exactly one encoding in c. Only encodings of one or two bytes are supported.
 func (c *charset) encode(text string) ([]byte, bool) {
-	if c.transcode == nil || c.ascii && isASCII([]byte(text)) {
+	if c.transcode == nil || (c.ascii && isASCII([]byte(text))) {
 		return []byte(text), true
 	}
 	codes := map[rune][]byte{} // each character's encoding; nil if it has more than one
 	addCode := func(code ...byte) {
 		character := c.transcode(nil, code)
 		r, size := utf8.DecodeRune(character)
-		if size < len(character) || r == utf8.RuneError || r == '?' && code[0] != '?' {
+		if size < len(character) || r == utf8.RuneError || (r == '?' && code[0] != '?') {
 			return
 		}
 		if _, duplicate := codes[r]; duplicate {

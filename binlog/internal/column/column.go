@@ -64,7 +64,8 @@ func CompileWire(w schema.WireColumn) (c Decoder, err error) {
 	case schema.WireNewDecimal:
 		def.Length, def.Scale = int(w.Meta>>8), int(w.Meta&0xff)
 	}
-	if err = c.compile(&def, w); w.Type == schema.WireEnum || w.Type == schema.WireSet {
+	err = c.compile(&def, w)
+	if w.Type == schema.WireEnum || w.Type == schema.WireSet {
 		c.Decode, c.kind = decodeUint, event.Uint
 	}
 	return c, err

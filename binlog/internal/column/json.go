@@ -172,7 +172,8 @@ func (j *jsonPrinter) printMembers(c *jsonContainer) error {
 		dst = append(dst, separator)
 	}
 	for i := range c.n {
-		if dst = j.appendPunctuation(dst, separator); c.object {
+		dst = j.appendPunctuation(dst, separator)
+		if c.object {
 			start, n := c.keyAt(i)
 			if j.unclaimed -= n; start+n > len(b) || j.unclaimed < 0 {
 				return errJSON

@@ -93,7 +93,7 @@ func (d *jsonDiff) apply(j *jsonPrinter, root *jsonNode) error {
 // resolveLeg looks up one step of a JSON path, such as .name or [2], in the object or array n.
 // It returns an index into n.members, which it parses on first use.
 func (n *jsonNode) resolveLeg(j *jsonPrinter, leg *jsonLeg) (at int, found bool, err error) {
-	if leg.cell && !n.isArray() || !leg.cell && !n.isObject() {
+	if (leg.cell && !n.isArray()) || (!leg.cell && !n.isObject()) {
 		return 0, false, errJSONDiffTarget
 	}
 	if err := n.expandMembers(j); err != nil {

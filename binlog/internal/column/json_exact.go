@@ -63,7 +63,8 @@ func (j *jsonPrinter) printExactTemporal(t byte, packed int64) {
 	}
 	clock := packed & (1<<46 - 1)
 	if t != schema.WireTime && t != schema.WireTime2 {
-		if j.dst = java.AppendJSONDate(j.dst, packed); t == schema.WireDate {
+		j.dst = java.AppendJSONDate(j.dst, packed)
+		if t == schema.WireDate {
 			return
 		}
 		j.dst, clock = append(j.dst, ' '), packed&(1<<41-1)

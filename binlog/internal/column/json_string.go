@@ -80,7 +80,8 @@ func (j *jsonPrinter) appendQuotedSlow(dst, s []byte) []byte {
 	dst = j.mark.append(dst)
 	start, all := 0, byte(0)
 	for i, c := range s {
-		if all |= c; c < ' ' || c == '"' || c == '\\' {
+		all |= c
+		if c < ' ' || c == '"' || c == '\\' {
 			dst, start = j.appendEscape(append(dst, s[start:i]...), c), i+1
 		}
 	}
@@ -94,7 +95,8 @@ func (j *jsonPrinter) appendQuotedSlow(dst, s []byte) []byte {
 // again, for a document that is embedded in a JSON string.
 func (j *jsonPrinter) appendEscape(dst []byte, c byte) []byte {
 	twice := j.mark == escapedMark
-	if dst = append(dst, '\\'); twice {
+	dst = append(dst, '\\')
+	if twice {
 		dst = append(dst, '\\')
 	}
 	switch c {

@@ -65,7 +65,7 @@ func appendInet6(dst, b []byte) []byte {
 				dst = append(dst, ':')
 			}
 			dst, i = append(dst, ':'), i+length-1
-		case i == 6 && gap == 0 && (length == 6 || length == 5 && word(5) == 0xffff):
+		case i == 6 && gap == 0 && (length == 6 || (length == 5 && word(5) == 0xffff)):
 			return netip.AddrFrom4([4]byte(b[12:])).AppendTo(dst)
 		default:
 			dst = strconv.AppendUint(dst, uint64(word(i)), 16)

@@ -144,7 +144,8 @@ func (l *Log) SetErrant(line string) {
 	if line == l.errant {
 		return
 	}
-	if l.errant = line; l.text != "" {
+	l.errant = line
+	if l.text != "" {
 		l.text, l.spare = errant.WithLine(l.text, line), 0
 	}
 }

@@ -58,7 +58,8 @@ func TestLog_ManySources(t *testing.T) {
 	for i := range 1500 {
 		domain := min(i, i*i%sources)
 		last[domain] = fmt.Sprintf("%d-1-%d", domain, i+1)
-		if commit(&l, last[domain], Captured); i%97 != 0 {
+		commit(&l, last[domain], Captured)
+		if i%97 != 0 {
 			continue
 		}
 		for _, text := range []string{l.String(), l.WithoutFile()} {
@@ -67,7 +68,8 @@ func TestLog_ManySources(t *testing.T) {
 			for _, txn := range f.Txns {
 				got = append(got, txn.GTID)
 			}
-			if slices.Sort(got); !slices.Equal(got, slices.Sorted(maps.Values(last))) || f.Verified != (f.File == file) {
+			slices.Sort(got)
+			if !slices.Equal(got, slices.Sorted(maps.Values(last))) || f.Verified != (f.File == file) {
 				t.Fatalf("after %d commits: got %q", i+1, text)
 			}
 			if size := len(f.String()); len(text) > size*3/2 {
@@ -80,7 +82,8 @@ func TestLog_ManySources(t *testing.T) {
 func TestLog_OffsetAppliesToOneFile(t *testing.T) {
 	var l Log
 	l.Resume(Fingerprint{File: "1 900 server  binlog.000001", Txns: []Txn{{GTID: "0-1-1"}}, Verified: true, Offset: 400}.String())
-	if l.SetFile(file); Parse(l.String()).Offset != 400 {
+	l.SetFile(file)
+	if Parse(l.String()).Offset != 400 {
 		t.Errorf("got %q, want the resumed offset", l.String())
 	}
 	l.Begin("0-1-2", 0, 500) // a crash truncates it

@@ -86,7 +86,8 @@ const (
 // do so, because a replication filter may have removed the others.
 func (t *Txn) MatchesEvent(other *Txn, tolerance Tolerance) bool {
 	timed := t.Micros != 0 && other.Micros != 0
-	switch sameTime, sameRows := t.Seconds == other.Seconds, t.Checksum == other.Checksum; {
+	sameTime, sameRows := t.Seconds == other.Seconds, t.Checksum == other.Checksum
+	switch {
 	case timed && (t.Micros == other.Micros || tolerance == Exact):
 		return t.Micros == other.Micros
 	case !t.IsComparable() || !other.IsComparable():
@@ -100,7 +101,7 @@ func (t *Txn) MatchesEvent(other *Txn, tolerance Tolerance) bool {
 	case tolerance == Exact:
 		return sameTime && sameRows
 	default: // a reused GTID is never older, so t's server has logged its own time
-		return sameTime || sameRows && (other.Seconds < t.Seconds || tolerance == Retimed)
+		return sameTime || (sameRows && (other.Seconds < t.Seconds || tolerance == Retimed))
 	}
 }
 
@@ -113,5 +114,5 @@ func (t *Txn) SharesEvidence(other *Txn) bool {
 // Conflicts reports whether other, which is complete and has no matching event, is a different
 // transaction. An empty transaction may replace any that has no captured rows.
 func (t *Txn) Conflicts(other *Txn) bool {
-	return t.IsComparable() && other.IsComparable() || t.Kind == Captured || other.Kind == Captured
+	return (t.IsComparable() && other.IsComparable()) || t.Kind == Captured || other.Kind == Captured
 }

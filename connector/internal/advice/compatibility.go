@@ -51,7 +51,7 @@ func NewCompatChecker(ctx context.Context, cfg config.Config, tables []*schema.T
 // change, is compared with the table that it replaces, because both use the same topic.
 func (f *CompatChecker) CheckChanges(changes []schema.Change) {
 	for _, ch := range changes {
-		if ch.Kind == schema.Renamed || ch.Kind == schema.Dropped && !ch.Absent {
+		if ch.Kind == schema.Renamed || (ch.Kind == schema.Dropped && !ch.Absent) {
 			f.noteRemoved(cmp.Or(ch.Previous, ch.ID))
 		}
 		switch ch.Kind {
@@ -63,7 +63,8 @@ func (f *CompatChecker) CheckChanges(changes []schema.Change) {
 			continue
 		}
 		before := f.tables[ch.ID]
-		if f.tables[ch.ID] = ch.Table; before != nil {
+		f.tables[ch.ID] = ch.Table
+		if before != nil {
 			f.compareTables(before, ch.Table)
 		}
 		f.warnKeys(before, ch.Table)
@@ -219,7 +220,7 @@ func differingFields(a, b *shape.Schema) (names []string) {
 			if other != nil {
 				counterpart = other.Field(f.Name)
 			}
-			if counterpart == nil || i == 0 && !reflect.DeepEqual(counterpart, f.Schema) {
+			if counterpart == nil || (i == 0 && !reflect.DeepEqual(counterpart, f.Schema)) {
 				names = append(names, f.Name)
 			}
 		}

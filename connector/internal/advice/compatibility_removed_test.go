@@ -13,7 +13,8 @@ func TestCompatChecker_ForgetsOldDroppedTables(t *testing.T) {
 	for i := range 2 * maxRemoved {
 		id := schema.ID{Name: fmt.Sprint(i)}
 		f.tables[id] = &schema.Table{ID: id}
-		if f.CheckChanges([]schema.Change{{Kind: schema.Dropped, ID: id}}); i == 0 {
+		f.CheckChanges([]schema.Change{{Kind: schema.Dropped, ID: id}})
+		if i == 0 {
 			f.tables[id] = recreated
 		}
 	}

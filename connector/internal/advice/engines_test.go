@@ -16,7 +16,7 @@ func TestExamineEngines(t *testing.T) {
 			t.Fatal(err)
 		}
 		found := ExamineEngines(t.Context(), new(configtest.Parsed(t, properties...)), tracker.Tables())
-		if len(found) != min(len(want), 1) || want != "" && (found[0].Fatal || !strings.HasSuffix(found[0].Text, want+": d.t")) {
+		if len(found) != min(len(want), 1) || (want != "" && (found[0].Fatal || !strings.HasSuffix(found[0].Text, want+": d.t"))) {
 			t.Errorf("%s %q: got %v, want %q", engine, properties, found, want)
 		}
 	}

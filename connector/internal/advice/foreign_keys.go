@@ -158,7 +158,8 @@ func (k CascadingKeys) readBatch(ctx context.Context, q schema.Querier, ids ...s
 		return fmt.Errorf("the server returned %d table definitions, expected %d", len(rows), len(ids))
 	}
 	for i, id := range ids {
-		if k[id] = nil; strings.Contains(rows[i][1].String, "REFERENCES") {
+		k[id] = nil
+		if strings.Contains(rows[i][1].String, "REFERENCES") {
 			k[id], _ = schema.ForeignKeys(schema.DDL{Database: id.Database, Statement: rows[i][1].String}, schema.FlavorUnknown)
 		}
 	}

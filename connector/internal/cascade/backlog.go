@@ -57,7 +57,7 @@ func (c changes) resolve(t *schema.Table) changes {
 	}
 	if t != nil && c.Unnamed != nil { // a system-versioned table logs a delete as an update of its row end
 		period, ok := t.RowTimes()
-		c.Deleted = c.Deleted || ok && (c.AnyColumn || slices.Contains(c.Unnamed, period[1]))
+		c.Deleted = c.Deleted || (ok && (c.AnyColumn || slices.Contains(c.Unnamed, period[1])))
 	}
 	c.Unnamed = nil
 	return c
@@ -167,10 +167,11 @@ func (w *Watch) checkChanges(id schema.ID, c changes) {
 func (w *Watch) checkDeferred(subjects []schema.ID) {
 	isSubject := func(id schema.ID) bool { return slices.Contains(subjects, id) }
 	for id, c := range w.changes {
-		if !c.mayBeDeferred() || !isSubject(id) && !slices.ContainsFunc(w.graph.findReachable(id), isSubject) {
+		if !c.mayBeDeferred() || (!isSubject(id) && !slices.ContainsFunc(w.graph.findReachable(id), isSubject)) {
 			continue
 		}
-		if w.setChanges(id, c.resolve(w.definitions[id])); w.pending[id] {
+		w.setChanges(id, c.resolve(w.definitions[id]))
+		if w.pending[id] {
 			w.checkChanges(id, w.changes[id])
 		}
 	}

@@ -15,7 +15,7 @@ func (w *Watch) RenameColumns(d schema.DDL) {
 	ids, _ := w.cfg.Tracker.Subjects(d)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if len(ids) == 0 || w.keys[ids[0]] == nil && w.graph[ids[0]] == nil && w.changes[ids[0]].Columns == nil {
+	if len(ids) == 0 || (w.keys[ids[0]] == nil && w.graph[ids[0]] == nil && w.changes[ids[0]].Columns == nil) {
 		return
 	}
 	origins, _ := w.cfg.Tracker.ColumnOrigins(d)
@@ -100,7 +100,7 @@ func (w *Watch) Follow(d schema.DDL, before event.Position, changes []schema.Cha
 			w.altered[id] = true
 		}
 		delete(w.definitions, id)
-		if _, ok := w.surplus[id]; ok || t.Table(id) == nil && w.graph[id] != nil {
+		if _, ok := w.surplus[id]; ok || (t.Table(id) == nil && w.graph[id] != nil) {
 			w.request(id)
 		}
 		if w.isCaptured(id) && (t.Table(id) != nil || unknown[id] != "") {
@@ -135,12 +135,13 @@ func (w *Watch) alterKeys(id schema.ID, d schema.DDL) {
 	t := w.cfg.Tracker.Table(id)
 	ignoresInline := w.cfg.Server.Flavor == event.MySQL && !w.cfg.Server.Release.AtLeast(9, 0, 0)
 	for _, k := range added {
-		if k.Inline && ignoresInline || t != nil && t.Engine != "" { // only InnoDB has foreign keys
+		if (k.Inline && ignoresInline) || (t != nil && t.Engine != "") { // only InnoDB has foreign keys
 			continue
 		}
 		k.Parent = w.cfg.Tracker.Stored(k.Parent)
 		w.noteParent(id, k.Parent)
-		if w.addKey(id, k); k.Name == "" || k.Referenced == nil {
+		w.addKey(id, k)
+		if k.Name == "" || k.Referenced == nil {
 			w.request(id)
 		}
 	}

@@ -43,7 +43,8 @@ func (w *Watch) notify() {
 
 // request makes Run read a table, if it leads to a captured one.
 func (w *Watch) request(id schema.ID) {
-	if delete(w.created, id); !w.needed[id] {
+	delete(w.created, id)
+	if !w.needed[id] {
 		return
 	}
 	if len(w.pending) == 0 {
@@ -140,7 +141,8 @@ func (w *Watch) report(err error) {
 func (w *Watch) handleFailure() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.endWait(); time.Since(w.since) < maxUnread || len(w.changes) == 0 && !w.lost && !w.archived {
+	w.endWait()
+	if time.Since(w.since) < maxUnread || (len(w.changes) == 0 && !w.lost && !w.archived) {
 		return
 	}
 	var tables []schema.ID
@@ -153,7 +155,8 @@ func (w *Watch) handleFailure() {
 func (w *Watch) beginRead() []schema.ID {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.altered = nil; w.dormant || len(w.pending) == 0 {
+	w.altered = nil
+	if w.dormant || len(w.pending) == 0 {
 		return nil
 	}
 	w.altered = map[schema.ID]bool{}
@@ -239,7 +242,8 @@ func (w *Watch) merge(r *result) {
 	maps.DeleteFunc(r.keys, func(id schema.ID, keys []schema.ForeignKey) bool { // the stream may have overtaken the result
 		return w.altered[id] || slices.ContainsFunc(keys, func(k schema.ForeignKey) bool { return w.altered[k.Parent] })
 	})
-	if w.readAt = r.position; w.provisional {
+	w.readAt = r.position
+	if w.provisional {
 		w.horizon = r.position
 	}
 	learned := len(r.unreadable) > 0
@@ -253,15 +257,19 @@ func (w *Watch) merge(r *result) {
 		delete(w.unreadable, id)
 		if r.unreadable[id] {
 			w.unreadable[id] = true
-		} else if w.compareEarlier(id, keys); len(w.keys[id]) > len(keys) {
-			w.surplus[id] = keys
+		} else {
+			w.compareEarlier(id, keys)
+			if len(w.keys[id]) > len(keys) {
+				w.surplus[id] = keys
+			}
 		}
 		delete(w.pending, id)
 		if t := r.definitions[id]; t != nil {
 			w.definitions[id] = t
 		}
 	}
-	if w.invalidate(); learned {
+	w.invalidate()
+	if learned {
 		w.checkBacklog()
 	}
 	w.finishReads()

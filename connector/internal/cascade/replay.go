@@ -54,7 +54,8 @@ func (w *Watch) noteChange(txn *event.Txn) {
 	if txn != nil && txn.Foreign == "" {
 		at = event.Position{Flavor: w.horizon.Flavor, Server: w.horizon.Server, File: txn.File, Offset: txn.Pos}
 	}
-	if w.passNewParents(at); w.sawChange {
+	w.passNewParents(at)
+	if w.sawChange {
 		return
 	}
 	w.sawChange = true
@@ -73,7 +74,7 @@ func (w *Watch) checkReplayed(subject schema.ID, d schema.DDL, before event.Posi
 	renames := w.cfg.Tracker.Renames(d)
 	if hasReached(before, w.horizon) && !w.provisional {
 		w.checkNewAncestors(subject, dropped, renames, before)
-		if len(dropped) > 0 || len(renames) > 0 && len(w.keys) > 0 {
+		if len(dropped) > 0 || (len(renames) > 0 && len(w.keys) > 0) {
 			w.horizon = before
 			w.storeHorizon()
 		}
@@ -149,7 +150,7 @@ func (w *Watch) checkNewAncestors(subject schema.ID, dropped []string, renames [
 		w.markMissed(subject)
 	}
 	for _, r := range renames {
-		if w.newParents[r.From] || leadsToNew(r.To) && !confirm.IsShadowName(r.From, r.To) {
+		if w.newParents[r.From] || (leadsToNew(r.To) && !confirm.IsShadowName(r.From, r.To)) {
 			w.markMissed(r.From)
 			w.markMissed(r.To)
 		}

@@ -85,7 +85,8 @@ func (w *Watch) need(id schema.ID) {
 	if w.needed[id] {
 		return
 	}
-	if w.needed[id] = true; !w.created[id] {
+	w.needed[id] = true
+	if !w.created[id] {
 		w.request(id)
 	}
 	w.setKeys(id, w.keys[id])
@@ -101,11 +102,13 @@ func (w *Watch) setKeys(child schema.ID, keys []schema.ForeignKey) {
 			delete(w.graph, k.Parent)
 		}
 	}
-	if w.keys[child] = keys; len(keys) == 0 {
+	w.keys[child] = keys
+	if len(keys) == 0 {
 		delete(w.keys, child)
 	}
 	for _, k := range keys {
-		if w.graph[k.Parent] = append(w.graph[k.Parent], &edge{k, child}); w.needed[child] {
+		w.graph[k.Parent] = append(w.graph[k.Parent], &edge{k, child})
+		if w.needed[child] {
 			w.need(k.Parent)
 		}
 	}
@@ -190,7 +193,7 @@ func (w *Watch) Unarchived() *binlog.Cascade {
 func (w *Watch) SwitchChain(filter func(schema.ID) bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.mixed = w.mixed || w.archived && (filter != nil || w.chain != nil)
+	w.mixed = w.mixed || (w.archived && (filter != nil || w.chain != nil))
 	w.chain, w.unarchived = filter, nil
 }
 
@@ -267,7 +270,7 @@ func (w *Watch) newParent(id schema.ID, t *schema.Table) *binlog.Parent {
 	}
 	for hidden := range w.unreadable { // it may refer to the primary key of any table but its descendants
 		own, below := w.findOwn(hidden), w.graph.findReachable(hidden)
-		if (own != nil || hidden != id && len(below) > 0) && !slices.Contains(below, id) {
+		if (own != nil || (hidden != id && len(below) > 0)) && !slices.Contains(below, id) {
 			doubtful, hint = slices.Concat(doubtful, own, w.findDamagedBelow(hidden)), adviseGrant(hidden)
 			addUpdate(append(own, w.findDamaged(false, w.graph[hidden]...)...), new(edge).findReferenced(t), hint)
 		}
@@ -289,7 +292,7 @@ func (w *Watch) addObserver(id schema.ID, p *binlog.Parent) {
 	if len(w.pending) > 0 {
 		p.Observed = w.changes[id].findUnchanged(t)
 		p.Observe = func(deleted bool, changed []bool) {
-			w.observe(id, p, deleted || rowEnd >= 0 && (len(changed) <= rowEnd || changed[rowEnd]), changed)
+			w.observe(id, p, deleted || (rowEnd >= 0 && (len(changed) <= rowEnd || changed[rowEnd])), changed)
 		}
 	}
 }

@@ -61,7 +61,8 @@ func (f *fixture) read(tables string) {
 	keys := advice.CascadingKeys{}
 	for field := range strings.FieldsSeq(tables) {
 		child, parent, ok := strings.Cut(field, ">")
-		if keys[table(child)] = nil; ok {
+		keys[table(child)] = nil
+		if ok {
 			keys[table(child)] = []schema.ForeignKey{{Name: "k", Columns: []string{"x"}, Parent: table(parent), Referenced: []string{"id"}, OnDelete: "CASCADE", OnUpdate: "CASCADE"}}
 		}
 	}
@@ -128,7 +129,8 @@ func TestWatch_Replay(t *testing.T) {
 					f.follow("ALTER TABLE c ADD CONSTRAINT k FOREIGN KEY (x) REFERENCES untracked (id) ON DELETE CASCADE ON UPDATE CASCADE")
 					want = []string{"c"}
 				}
-				if f.change("old"); mode == "restart" {
+				f.change("old")
+				if mode == "restart" {
 					f.restart()
 					f.read(keys)
 				}

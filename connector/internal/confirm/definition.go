@@ -55,7 +55,8 @@ func (c *Checker) ChangedTables(ctx context.Context, d schema.DDL, before event.
 func (c *Checker) confirmChange(ctx context.Context, d schema.DDL, before event.Position, ch schema.Change) (err error) {
 	previous := cmp.Or(ch.Previous, ch.ID)
 	open := c.open[previous]
-	if delete(c.open, previous); ch.Table == nil || ch.Table.Dropped || !ch.Table.IsTable() {
+	delete(c.open, previous)
+	if ch.Table == nil || ch.Table.Dropped || !ch.Table.IsTable() {
 		return nil
 	}
 	for _, a := range c.listAmbiguities(d, ch) {
@@ -84,7 +85,7 @@ func (c *Checker) listAmbiguities(d schema.DDL, ch schema.Change) (list []ambigu
 	rechecks := func(keywords ...string) bool {
 		return c.Binlog.Flavor == event.MariaDB && ch.Kind != schema.Created && c.Binlog.Capture(ch.ID) && c.hides(d, keywords...)
 	}
-	if ch.MayKeepUnique || !t.PrimaryKey && rechecks("PRIMARY") {
+	if ch.MayKeepUnique || (!t.PrimaryKey && rechecks("PRIMARY")) {
 		list = append(list, ambiguity{
 			reason:  "DROP CONSTRAINT may have dropped a foreign key instead of a unique key",
 			differs: hasMoreUnique, keywords: []string{"UNIQUE", "KEY", "SERIAL", "DROP"},
@@ -102,7 +103,7 @@ func (c *Checker) listAmbiguities(d schema.DDL, ch schema.Change) (list []ambigu
 	}
 	substitutes := d.SQLMode&modeNoEngineSubstitution == 0 && containsAny(d, "ENGINE")
 	if t.Engine != "" && (substitutes || renamed) {
-		builtIn := slices.Contains([]string{"MyISAM", "MRG_MyISAM", "MEMORY", "CSV"}, t.Engine) || t.Engine == "Aria" && c.Binlog.Flavor == event.MariaDB
+		builtIn := slices.Contains([]string{"MyISAM", "MRG_MyISAM", "MEMORY", "CSV"}, t.Engine) || (t.Engine == "Aria" && c.Binlog.Flavor == event.MariaDB)
 		list = append(list, ambiguity{
 			reason:  "the server may have substituted the storage engine",
 			differs: enginesDiffer, keywords: []string{"ENGINE"}, suspected: substitutes && !builtIn, earlier: !substitutes,
@@ -152,7 +153,7 @@ func (c *Checker) resolveAmbiguities(ctx context.Context, srv *source.Server, d 
 	for _, a := range list {
 		differs := current != nil && a.differs(current, t)
 		changed, hidden := current == nil, current == nil
-		if differs || a.suspected && !hidden {
+		if differs || (a.suspected && !hidden) {
 			hidden, err = c.hasUnread(ctx, srv, before, d.Group, func(s statement) bool {
 				changed = changed || s.changes(t.ID)
 				return s.changes(t.ID) && c.hides(s.DDL, a.keywords...)
@@ -173,7 +174,8 @@ func (c *Checker) resolveAmbiguities(ctx context.Context, srv *source.Server, d 
 		case differs && (!hidden || !changed), a.suspected && hidden:
 			c.warnUnconfirmed(t.ID, d, a.reason, nil)
 		}
-		if a.suspected, a.earlier = false, true; differs || hidden {
+		a.suspected, a.earlier = false, true
+		if differs || hidden {
 			open = append(open, a)
 		}
 	}
@@ -215,7 +217,7 @@ func (c *Checker) warnUnconfirmed(id schema.ID, d schema.DDL, reason string, err
 
 // recordsDiffer ignores another key only if the server has merely reordered the unique indexes.
 func recordsDiffer(a, b *schema.Table) bool {
-	return a.Difference(b) != "" || charsetsDiffer(a, b) || !slices.Equal(a.Key, b.Key) && hasMoreUnique(a, b)
+	return a.Difference(b) != "" || charsetsDiffer(a, b) || (!slices.Equal(a.Key, b.Key) && hasMoreUnique(a, b))
 }
 
 func enginesDiffer(a, b *schema.Table) bool { return !strings.EqualFold(a.Engine, b.Engine) }

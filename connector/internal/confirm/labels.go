@@ -79,7 +79,8 @@ func (c *Checker) readLabels(ctx context.Context, srv *source.Server, since even
 		if err != nil {
 			return nil, err
 		}
-		if current = append(current, read); !read.SameLabels(t) {
+		current = append(current, read)
+		if !read.SameLabels(t) {
 			differing = append(differing, t.ID)
 		}
 	}

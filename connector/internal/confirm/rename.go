@@ -121,7 +121,7 @@ func (c *Checker) collectEvidence(ctx context.Context, group string, before even
 			return false, err
 		}
 	}
-	required := selectNames(names, func(n *renamedName) bool { return n.contradicts() || risky && !logsNames && n.changes() })
+	required := selectNames(names, func(n *renamedName) bool { return n.contradicts() || (risky && !logsNames && n.changes()) })
 	if len(required) == 0 {
 		return logsNames, nil
 	}
@@ -167,7 +167,7 @@ func (n *renamedName) isRisky() bool {
 		return n.leaves
 	}
 	other := cmp.Or(n.before, n.earlier)
-	return n.unknown || !readsAs(other, n.after) && isConfusable(other, n.after)
+	return n.unknown || (!readsAs(other, n.after) && isConfusable(other, n.after))
 }
 
 // contradicts reports whether the name would have a wrong definition after the statement.
@@ -179,7 +179,7 @@ func (n *renamedName) contradicts() bool {
 func (n *renamedName) judgeTable(t *schema.Table) evidence {
 	switch {
 	case readsAs(t, n.after):
-		if !n.changes() || n.earlier != nil && (t == nil || n.before == nil && readsAs(t, n.earlier)) {
+		if !n.changes() || (n.earlier != nil && (t == nil || (n.before == nil && readsAs(t, n.earlier)))) {
 			return noEvidence
 		}
 		return applied
@@ -215,7 +215,7 @@ func (n *renamedName) shares(names []*renamedName, e evidence) bool {
 func isTemporary(names []*renamedName) bool {
 	return slices.ContainsFunc(names, (*renamedName).contradicts) &&
 		!slices.ContainsFunc(names, func(n *renamedName) bool {
-			return n.evidence == applied || n.evidence == unexpected || n.changes() && !n.shares(names, skipped)
+			return n.evidence == applied || n.evidence == unexpected || (n.changes() && !n.shares(names, skipped))
 		})
 }
 
@@ -234,7 +234,7 @@ func IsShadowName(shadow, table schema.ID) bool {
 	name, base := strings.TrimLeft(shadow.Name, "_"), strings.TrimLeft(table.Name, "_")
 	if len(shadow.Name) == scope.MaxTableName && name != shadow.Name && shadow != table { // both tools truncate longer names
 		stem, isGhost := strings.CutSuffix(name, "_gho")
-		return isGhost && strings.HasPrefix(base, stem) || strings.HasPrefix(base+"_new", name)
+		return (isGhost && strings.HasPrefix(base, stem)) || strings.HasPrefix(base+"_new", name)
 	}
 	return name != shadow.Name && (name == base+"_gho" || name == base+"_new")
 }
@@ -257,19 +257,19 @@ func isConfusable(a, b *schema.Table) bool {
 		return false
 	}
 	return !slices.Equal(a.Key, b.Key) || !slices.EqualFunc(a.Columns, b.Columns, func(x, y schema.Column) bool {
-		sameValues := x.Unsigned == y.Unsigned && (x.Type == y.Type || x.Charset != "" && y.Charset != "")
+		sameValues := x.Unsigned == y.Unsigned && (x.Type == y.Type || (x.Charset != "" && y.Charset != ""))
 		keepsLabels := len(x.Members) <= len(y.Members) && slices.Equal(x.Members, y.Members[:len(x.Members)])
 		return x.Name == y.Name && sameCharset(x, y) && sameValues && keepsLabels
 	})
 }
 
 func readsAs(a, b *schema.Table) bool {
-	return a == b || a != nil && b != nil && a.ReadsAs(b) && slices.EqualFunc(a.Columns, b.Columns, sameCharset)
+	return a == b || (a != nil && b != nil && a.ReadsAs(b) && slices.EqualFunc(a.Columns, b.Columns, sameCharset))
 }
 
 // sameCharset does not distinguish utf8mb3 from utf8mb4, because both are decoded alike.
 func sameCharset(x, y schema.Column) bool {
-	return x.Charset == "" || y.Charset == "" || x.Charset == y.Charset || strings.HasPrefix(x.Charset, "utf8") && strings.HasPrefix(y.Charset, "utf8")
+	return x.Charset == "" || y.Charset == "" || x.Charset == y.Charset || (strings.HasPrefix(x.Charset, "utf8") && strings.HasPrefix(y.Charset, "utf8"))
 }
 
 func sameColumnNames(a, b *schema.Table) bool {

@@ -25,7 +25,7 @@ func (c *Checker) SkippedDML(ctx context.Context, id schema.ID, before event.Pos
 	if err == nil {
 		defer func() { _ = srv.Quit() }()
 		changed, err = c.hasUnread(limited, srv, before, "", func(s statement) bool {
-			return s.triggerDatabase == id.Database || s.changes(id) && c.hides(s.DDL, "ENGINE") // such as MERGE
+			return s.triggerDatabase == id.Database || (s.changes(id) && c.hides(s.DDL, "ENGINE")) // such as MERGE
 		})
 	}
 	if changed && ctx.Err() == nil {

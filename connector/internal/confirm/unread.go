@@ -53,7 +53,8 @@ func (u *unreadDDL) dropThrough(at event.Position, group string) {
 // also returns true if a permanent error prevents the search. The position must not move backwards.
 func (c *Checker) hasUnread(ctx context.Context, srv *source.Server, since event.Position, except string, match func(statement) bool) (bool, error) {
 	u, full := &c.unread, false
-	if u.dropThrough(since, except); slices.ContainsFunc(u.statements, match) {
+	u.dropThrough(since, except)
+	if slices.ContainsFunc(u.statements, match) {
 		return true, nil
 	}
 	end, err := c.surveyLater(ctx, srv, u.until, func(g *binlog.Group) (found bool) {
@@ -65,7 +66,8 @@ func (c *Checker) hasUnread(ctx context.Context, srv *source.Server, since event
 			if !ok || d.Group == except {
 				continue
 			}
-			if s.before, found = g.Before, found || match(s); !full {
+			s.before, found = g.Before, found || match(s)
+			if !full {
 				u.statements, u.bytes = append(u.statements, s), u.bytes+s.size()
 			}
 		}

@@ -51,7 +51,8 @@ type keyChecker struct {
 
 func newKeyChecker(ctx context.Context, cfg format.Config, encoder *format.Encoder, marks *mark.Recorder, checked *sync.Map) (*keyChecker, error) {
 	contracts := cfg.Contracts
-	if cfg.Contracts = nil; cfg.KeyPrinter == nil {
+	cfg.Contracts = nil
+	if cfg.KeyPrinter == nil {
 		cfg.KeyPrinter = json.Converter{Schemas: cfg.KeySchemas}
 	}
 	records, err := layout.New(ctx, cfg)

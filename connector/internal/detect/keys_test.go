@@ -85,7 +85,8 @@ func (s *keySessions) apply(statement string) {
 // expectRow writes a row of a table version, and compares the number of marks.
 func (s *keySessions) expectRow(t *schema.Table, want int) {
 	s.t.Helper()
-	if s.check(t); s.marks.Len() != want {
+	s.check(t)
+	if s.marks.Len() != want {
 		s.t.Errorf("got the marks %v, want %d", s.marks.List(), want)
 	}
 }
@@ -121,7 +122,8 @@ func TestKeyChecker_Upgrade(t *testing.T) {
 		s.apply("ALTER TABLE t RENAME COLUMN id TO k")
 		s.level4 = false
 		s.restart(edit...)
-		if s.expectRow(s.table(), want); !strings.HasPrefix(s.readNote(), "1:1608") || len(s.readNote()) < 128 {
+		s.expectRow(s.table(), want)
+		if !strings.HasPrefix(s.readNote(), "1:1608") || len(s.readNote()) < 128 {
 			t.Errorf("got the note %q at level 5, want a version and full digests", s.readNote())
 		}
 		if edit == nil {
@@ -164,7 +166,8 @@ func TestKeyChecker_NewRegistry(t *testing.T) {
 					t.Fatal(err)
 				}
 				before := requests.Load()
-				if s.expectRow(s.table(), step.want); requests.Load() != before {
+				s.expectRow(s.table(), step.want)
+				if requests.Load() != before {
 					t.Errorf("%s %q: the check has requested a schema that the plan does not use", converter, output)
 				}
 			}
@@ -249,10 +252,12 @@ func TestKeyChecker(t *testing.T) {
 	f := func(want bool, statement string, edit ...string) string {
 		t.Helper()
 		s := newKeySessions(t, base...)
-		if s.restart(slices.Concat(base, edit)...); statement != "" {
+		s.restart(slices.Concat(base, edit)...)
+		if statement != "" {
 			s.apply(statement)
 		}
-		if s.check(s.table()); (s.marks.Len() > 0) != want {
+		s.check(s.table())
+		if (s.marks.Len() > 0) != want {
 			t.Errorf("%q %q: got the marks %v", statement, edit, s.marks.List())
 		}
 		return s.readNote()

@@ -128,7 +128,8 @@ func describeOmission(cfg config.SnapshotConfig) string {
 	for id := range cfg.Selects {
 		tables = append(tables, "override "+id.String())
 	}
-	switch slices.Sort(tables); {
+	slices.Sort(tables)
+	switch {
 	case !cfg.EverCopies():
 		return "all"
 	case len(tables) == 0:

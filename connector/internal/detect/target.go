@@ -121,7 +121,8 @@ func (o *Observer) listTables(ctx context.Context) (_ []*schema.Table, known boo
 	history, err := o.cfg.LoadHistory(ctx, math.MaxInt64) // deletes no version
 	newest := map[schema.ID]*schema.Table{}
 	for _, t := range history {
-		if newest[t.ID] = t; !Exists(t) {
+		newest[t.ID] = t
+		if !Exists(t) {
 			delete(newest, t.ID)
 		}
 	}

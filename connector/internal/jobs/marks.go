@@ -28,7 +28,8 @@ func (q Queue) Mark(cause string, jobs ...Job) {
 func (q Queue) Snapshot(jobs ...Job) (s mark.Snapshot) {
 	byTable := map[schema.ID]Job{}
 	for _, j := range jobs {
-		if s.Request = fmt.Sprint(j.Method, j.Signal); !j.IsConditional() {
+		s.Request = fmt.Sprint(j.Method, j.Signal)
+		if !j.IsConditional() {
 			byTable[j.Table], s.Tables = j, append(s.Tables, j.Table)
 		}
 	}

@@ -25,7 +25,7 @@ func (q Queue) Suspend(j Job, captured bool) {
 		q.RecordFailure(j.Signal, explainMissing(j.Table))
 	}
 	entry := event.Suspended{ID: j.Table, Signal: j.Signal, Blocking: j.Method == View, Surrogate: j.Surrogate, Contract: j.Contract}
-	if !restarts || *q.state != nil && slices.Contains((*q.state).Suspended, entry) {
+	if !restarts || (*q.state != nil && slices.Contains((*q.state).Suspended, entry)) {
 		return
 	}
 	q.update(func(s *event.Signals) { s.Suspended = append(slices.Clip(s.Suspended), entry) })

@@ -126,7 +126,8 @@ func (q Queue) EndChunks(t *event.Incremental, status string, rows int64) (succe
 	})
 	q.Log.Info("incremental snapshot of a table finished", zap.Stringer("table", OfChunks(t)), zap.String("status", status), zap.Int64("rows", rows))
 	succeeded = status == "SUCCEEDED" || status == "EMPTY"
-	if j := OfChunks(t); succeeded {
+	j := OfChunks(t)
+	if succeeded {
 		q.recordCompletion(t.Signal, rows, t.ID)
 	} else if q.Retries(j) {
 		q.AddBackfills(j.Output())

@@ -69,7 +69,8 @@ func TestQueue_Transitions(t *testing.T) {
 		{func() { f.UpdateView(*f.signals.NextBlocking(), &event.Progress{}) }, "b:view:done a:view:suspended"},
 		{func() { f.AdvanceView(*f.signals.NextBlocking(), nil) }, "a:view:suspended"},
 	} {
-		if step.do(); f.describe() != step.want {
+		step.do()
+		if f.describe() != step.want {
 			t.Fatalf("step %d: got %q, want %q", i, f.describe(), step.want)
 		}
 	}
@@ -111,7 +112,8 @@ func TestQueue_LosesNoJobSilently(t *testing.T) {
 					continue
 				}
 				aborted := j.Method == View && strings.Contains(logged.String(), "abortedmap[error:EOF signal:"+j.Signal)
-				if ended++; !aborted && !strings.Contains(logged.String(), j.String()) {
+				ended++
+				if !aborted && !strings.Contains(logged.String(), j.String()) {
 					t.Fatalf("%#v ended silently; logged %q", j, &logged)
 				}
 			}

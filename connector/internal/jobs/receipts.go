@@ -99,7 +99,8 @@ func DescribeRequest(s *event.Signals, signal string) *repair.SnapshotRequest {
 			continue
 		}
 		r.State, r.Paused, r.Rows = repair.SnapshotRunning, s.Paused, r.Rows+t.Rows
-		if r.Table, r.TableRows = t.ID, t.Rows; t.Filter == "" {
+		r.Table, r.TableRows = t.ID, t.Rows
+		if t.Filter == "" {
 			r.TableExpected = t.Expected
 		}
 	}
@@ -107,7 +108,8 @@ func DescribeRequest(s *event.Signals, signal string) *repair.SnapshotRequest {
 		if b.Signal != signal {
 			continue
 		}
-		if r.State = repair.SnapshotRunning; b.Progress == nil {
+		r.State = repair.SnapshotRunning
+		if b.Progress == nil {
 			continue
 		}
 		r.Rows += b.Progress.Rows

@@ -72,7 +72,8 @@ func TestReceipt_ResumedSnapshotCompletes(t *testing.T) {
 		q.Resume(j.Table)
 		end("SUCCEEDED", repair.SnapshotComplete, "")
 
-		if q.RecordFailure("id", strings.Repeat("x", maxLogBytes)); len(s.Receipts[0].Failure) > 500 {
+		q.RecordFailure("id", strings.Repeat("x", maxLogBytes))
+		if len(s.Receipts[0].Failure) > 500 {
 			t.Errorf("the failure has %d bytes", len(s.Receipts[0].Failure))
 		}
 	}

@@ -17,7 +17,8 @@ func TestWriter_ReplacesHeadersWithoutAllocating(t *testing.T) {
 		b.Reset()
 		b.Records = append(b.Records, format.Record{Headers: headers}, format.Record{Headers: headers})
 		w.Set(b, 0, "0-1-5", NewScope("db").WithNumber(1), 7)
-		if b.SetMessageID(1, nil); b.Records[1].MessageID() != nil {
+		b.SetMessageID(1, nil)
+		if b.Records[1].MessageID() != nil {
 			t.Error("a record without an id keeps the header of a transform")
 		}
 	}); n > 0 {

@@ -141,7 +141,8 @@ func TestDeadLetters_RunStopsAcrossRestarts(t *testing.T) {
 			if !errors.Is(err, errTooManyLetters) {
 				t.Fatalf("%s: got %v", rows, err)
 			}
-			if letters += strings.Count(sink.topics(), "dead"); len(sink.states) > 0 {
+			letters += strings.Count(sink.topics(), "dead")
+			if len(sink.states) > 0 {
 				state = sink.states[len(sink.states)-1]
 			}
 		}

@@ -21,7 +21,8 @@ var _ = mutant.Replace(mutant.AheadPosition, (*pipeline).commit, func(*pipeline,
 
 var _ = mutant.Replace(mutant.Crashes, (*pipeline).encodeTask, func(p *pipeline, t *task, b *format.Batch) error {
 	if t.rows != nil {
-		switch end := len(b.Records); t.rows.Table.ID.Name {
+		end := len(b.Records)
+		switch t.rows.Table.ID.Name {
 		case "panics":
 			_ = b.Records[end]
 		case "kills":

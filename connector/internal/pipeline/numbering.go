@@ -56,7 +56,8 @@ func (n *numbering) numberChunk(c *chunk, ids bool, m *txnMetadata, r *revisions
 		}
 		if t.rows != nil {
 			n.countRows(t)
-			if first := r.next(t.rows, changesEnd-start); r.Stream != "" {
+			first := r.next(t.rows, changesEnd-start)
+			if r.Stream != "" {
 				id.Stream, id.Revision, id.Copied = r.Stream, first, t.rows.Op == event.Read
 			}
 		}
@@ -83,7 +84,8 @@ func (n *numbering) contractIdentity(t *task, id format.Identity, r *revisions) 
 		id.Seq = n.split.TotalRows()
 	}
 	if r.Counted {
-		if first := r.contracts.next(t.rows, int64(t.contractRecords)); r.Stream != "" {
+		first := r.contracts.next(t.rows, int64(t.contractRecords))
+		if r.Stream != "" {
 			id.Stream, id.Revision = r.Stream, first
 		}
 	}
@@ -100,7 +102,7 @@ func (n *numbering) countRows(t *task) {
 		return
 	}
 	// A resumed transaction keeps its checksum, or its lack of one.
-	if n.split.Checksum != 0 || n.checksums && n.split.Rows == 0 {
+	if n.split.Checksum != 0 || (n.checksums && n.split.Rows == 0) {
 		n.split.Checksum += tableChecksum(t.rows.Table.ID, int64(t.count))
 	}
 	n.split.Events++

@@ -94,7 +94,7 @@ func (o *Oversized) EndSession(err error, progressed bool) error {
 func (o *Oversized) expireReplaced(keepRepeated bool) {
 	kept := o.rejected[:0]
 	for _, r := range o.rejected {
-		if !r.replaced || r.repeated && keepRepeated {
+		if !r.replaced || (r.repeated && keepRepeated) {
 			kept = append(kept, r)
 		} else {
 			o.expired = append(o.expired, r.change)

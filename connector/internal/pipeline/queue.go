@@ -165,7 +165,7 @@ func (q *queue) add(ctx context.Context, entries []entry) bool {
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	fits := func() bool { return q.size == 0 || q.size+cost <= q.maxBytes && q.size-q.taken < maxWaiting }
+	fits := func() bool { return q.size == 0 || (q.size+cost <= q.maxBytes && q.size-q.taken < maxWaiting) }
 	if !q.waitUntil(ctx, fits) {
 		return false
 	}
@@ -214,7 +214,7 @@ func (q *queue) coalesceBoundaries() {
 func (q *queue) takeChunk(ctx context.Context) *chunk {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	ready := func() bool { return q.closed && q.isEmpty() || !q.isEmpty() && len(q.inflight) < q.maxChunks }
+	ready := func() bool { return (q.closed && q.isEmpty()) || (!q.isEmpty() && len(q.inflight) < q.maxChunks) }
 	if !q.waitUntil(ctx, ready) || q.isEmpty() {
 		return nil
 	}
@@ -284,7 +284,7 @@ func (q *queue) allocChunk() (c *chunk) {
 func (q *queue) peekOldest(ctx context.Context) *chunk {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if !q.waitUntil(ctx, func() bool { return len(q.inflight) > 0 || q.closed && q.isEmpty() }) || len(q.inflight) == 0 {
+	if !q.waitUntil(ctx, func() bool { return len(q.inflight) > 0 || (q.closed && q.isEmpty()) }) || len(q.inflight) == 0 {
 		return nil
 	}
 	return q.inflight[0]
@@ -309,7 +309,7 @@ const maxReused = 4 << 20
 
 // dropIfLarge discards the memory of b, a batch of c's records, if it is too large for reuse.
 func (c *chunk) dropIfLarge(b *format.Batch) {
-	if size := cap(b.Data); size > maxReused || size >= largebuf.Threshold && c.bytes >= largebuf.Threshold {
+	if size := cap(b.Data); size > maxReused || (size >= largebuf.Threshold && c.bytes >= largebuf.Threshold) {
 		*b = format.Batch{}
 	}
 }

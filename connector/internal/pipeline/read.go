@@ -299,7 +299,8 @@ func (p *pipeline) compilePlan(ctx context.Context, t *schema.Table, op event.Op
 		p.fullPlans++
 	}
 	if err == nil {
-		if p.plans[t] = plan; p.OnPlan != nil {
+		p.plans[t] = plan
+		if p.OnPlan != nil {
 			p.OnPlan(t)
 		}
 	} else if _, ok := errors.AsType[*contract.Violation](err); ok {

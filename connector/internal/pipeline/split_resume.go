@@ -73,7 +73,7 @@ func (p *pipeline) endSplit() error {
 	}
 	missing := p.published > 0
 	for _, rows := range p.publishedByTable {
-		missing = missing || rows.Events > 0 && rows.Contract == "" && p.Capture(rows.Table)
+		missing = missing || (rows.Events > 0 && rows.Contract == "" && p.Capture(rows.Table))
 	}
 	if missing {
 		return fmt.Errorf("transaction %s has fewer rows than were published: %w", split.Group, ErrSplitMismatch)

@@ -195,7 +195,8 @@ func (in Input) restoreProgress() event.State {
 // chooseKeys selects the encoding of record keys, and reports whether cdcd.key.compatibility has
 // changed it. Until the cluster is finalized, the connector may still move to a node of cdcd 0.2.
 func (p *Plan) chooseKeys(in Input) (changed bool) {
-	if p.Stored.Keys = in.Stored.recordedKeys(); in.isFinalized() {
+	p.Stored.Keys = in.Stored.recordedKeys()
+	if in.isFinalized() {
 		p.Stored.Keys = cmp.Or(in.Config.Keys, in.Stored.Keys())
 		changed = p.Stored.Keys != in.Stored.Keys()
 	}
@@ -215,7 +216,8 @@ func (p *Plan) chooseEpoch(in Input, discardsPosition bool) {
 // planLoad plans a start that loads the table definitions from the server. They are numbered above
 // all versions in raft and the state topic.
 func (p *Plan) planLoad(in Input, state event.State) {
-	if p.State = state; !state.Position.IsZero() {
+	p.State = state
+	if !state.Position.IsZero() {
 		p.Action, p.SetByOperator = ReloadTables, p.Stored.Schema == 0
 	}
 	var inKafka schema.Version
@@ -225,7 +227,8 @@ func (p *Plan) planLoad(in Input, state event.State) {
 	if p.Stored.N > 0 { // otherwise any history is left over from an interrupted first start
 		p.History = max(p.InRaft, inKafka)
 	}
-	if p.LastRun = p.Stored.Schema; in.Guarantee.StoresState() { // a reset may have cleared the version
+	p.LastRun = p.Stored.Schema
+	if in.Guarantee.StoresState() { // a reset may have cleared the version
 		p.LastRun = cmp.Or(p.LastRun, inKafka)
 	}
 }

@@ -20,7 +20,8 @@ func TestCommitLag_Memory(t *testing.T) {
 	if n := len(l.entries); n != 100 {
 		t.Errorf("10 s of changes take %d places, want 100", n)
 	}
-	if l.RecordCommit(s); len(l.entries) != 0 {
+	l.RecordCommit(s)
+	if len(l.entries) != 0 {
 		t.Errorf("%d places are left", len(l.entries))
 	}
 	allocs := testing.AllocsPerRun(1000, func() {

@@ -110,5 +110,5 @@ func (s *Stability) IsStable(now time.Time, durable event.State, uncommitted boo
 
 // snapshotRequested reports whether a signal's snapshot has rows left to read.
 func snapshotRequested(s *event.Signals) bool {
-	return s != nil && (len(s.Blocking) > 0 || len(s.Tables) > 0 && !s.Paused)
+	return s != nil && (len(s.Blocking) > 0 || (len(s.Tables) > 0 && !s.Paused))
 }

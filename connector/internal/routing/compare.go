@@ -62,7 +62,7 @@ func (c Recorder) SelectPublished(ctx context.Context, history []*schema.Table, 
 		for _, id := range ids {
 			first, tracked := created[id]
 			_, differs := slices.BinarySearchFunc(moved, &schema.Table{ID: id}, compareNames)
-			published[id] = published[id] || err == nil && tracked && first < replaced && !differs && lists.Table(id)
+			published[id] = published[id] || (err == nil && tracked && first < replaced && !differs && lists.Table(id))
 		}
 		replaced = i
 	}
@@ -137,7 +137,7 @@ func listRouters(routing string) (routers []string) {
 			continue
 		}
 		for name, value := range options {
-			if group, _, _ := strings.Cut(name, "."); group == "route" || group == "negate" || isRouter && !slices.Contains([]string{"table", "key", "predicate"}, group) {
+			if group, _, _ := strings.Cut(name, "."); group == "route" || group == "negate" || (isRouter && !slices.Contains([]string{"table", "key", "predicate"}, group)) {
 				settings[name] = value
 			}
 		}

@@ -14,8 +14,8 @@ import (
 func IsAuxiliary(cfg *config.Config, topic string) bool {
 	f := &cfg.Format
 	return topic == f.DeadLetterTopic || topic == cfg.Notifications.Topic || topic == cfg.Heartbeat.Topic ||
-		cfg.SchemaChanges.Publish && topic == f.TopicPrefix ||
-		cfg.TransactionTopic != "" && topic == f.TopicPrefix+f.TopicDelimiter+cfg.TransactionTopic
+		(cfg.SchemaChanges.Publish && topic == f.TopicPrefix) ||
+		(cfg.TransactionTopic != "" && topic == f.TopicPrefix+f.TopicDelimiter+cfg.TransactionTopic)
 }
 
 // Topics relates outputs to their topics. It is not safe for concurrent use.
@@ -120,8 +120,8 @@ func (x *Topics) explore(t *schema.Table) route {
 	for _, kind := range records.Kinds {
 		r.open, failed = r.open || kind.Incomplete || kind.Outbox || kind.Routes, failed || len(kind.Errors) > 0
 		for _, branch := range kind.Branches {
-			r.open, r.shared = r.open || branch.RowTopic, r.shared || branch.RowTopic && kind.Routes
-			r.keyed = r.keyed || branch.Key != nil && !branch.Key.IsNull() && (branch.Partition == nil || branch.Partition.IsNull())
+			r.open, r.shared = r.open || branch.RowTopic, r.shared || (branch.RowTopic && kind.Routes)
+			r.keyed = r.keyed || (branch.Key != nil && !branch.Key.IsNull() && (branch.Partition == nil || branch.Partition.IsNull()))
 			if !slices.Contains(r.topics, branch.Topic) {
 				r.topics = append(r.topics, branch.Topic)
 			}

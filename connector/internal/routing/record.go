@@ -118,7 +118,7 @@ func (c Recorder) Encode(r *Record) (string, error) {
 // HasUnknownChange reports whether the configuration differs from a record in a part that has only a digest.
 func (c Recorder) HasUnknownChange(previous Record) bool {
 	lists, _ := c.Config.Filter.Lists()
-	return previous.ListsDigest != "" && previous.ListsDigest != Digest(lists) || previous.RoutingDigest != "" && previous.RoutingDigest != c.digestRouting()
+	return (previous.ListsDigest != "" && previous.ListsDigest != Digest(lists)) || (previous.RoutingDigest != "" && previous.RoutingDigest != c.digestRouting())
 }
 
 // digestRouting ignores the transforms that cannot change a topic.

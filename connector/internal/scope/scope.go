@@ -63,5 +63,5 @@ var (
 // isHelper reports whether a table is named like those of gh-ost and pt-online-schema-change. A name
 // that has lost its whole suffix cannot be recognized.
 func isHelper(id schema.ID) bool {
-	return helperName.MatchString(id.Name) || len(id.Name) == MaxTableName && truncatedName.MatchString(id.Name)
+	return helperName.MatchString(id.Name) || (len(id.Name) == MaxTableName && truncatedName.MatchString(id.Name))
 }

@@ -78,7 +78,7 @@ func TestTraits_AgreeWithVerify(t *testing.T) {
 				output.Contract = "public"
 			}
 			got := New(cfg).Traits(table, output).Unverifiable
-			if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+			if !strings.Contains(got, c.want) || (c.want == "" && got != "") {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 			outputs, err := compare.Outputs(t.Context(), cfg, []*schema.Table{table}, nil)

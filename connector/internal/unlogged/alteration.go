@@ -46,7 +46,7 @@ func (a *alteration) differs(i, j int) bool {
 	if a.origins.of(c.Name).Redefined {
 		result = max(result, reencodeText(&a.before.Columns[j], c))
 	}
-	return result == changes || result == narrows && !a.strict
+	return result == changes || (result == narrows && !a.strict)
 }
 
 // changesInputs reports whether a column that existing expressions may read has new values.
@@ -66,7 +66,7 @@ func (a *alteration) compareColumns(key []int, former formerColumns, isPublished
 		rescaled := inKey && j >= 0 && widensEncoding(&a.before.Columns[j], &c)
 		renamed := j >= 0 && a.before.Columns[j].Name != c.Name // field names are case-sensitive
 		reused := j < 0 && former.precedes(a.before, c.Name)
-		if rescaled || (renamed || reused || a.differs(i, j)) && (inKey || isPublished(c.Name)) {
+		if rescaled || ((renamed || reused || a.differs(i, j)) && (inKey || isPublished(c.Name))) {
 			columns, keyChanged = append(columns, c.Name), keyChanged || inKey
 		}
 	}
@@ -87,7 +87,7 @@ func (a *alteration) compareFields(c *contract.Contract, s *contract.Source) (fi
 	for _, f := range s.Fields {
 		i, j := findColumn(a.after, f.From), findColumn(a.before, f.From)
 		restored := j < 0 && !f.NullIfMissing // the records have the values of a dropped column
-		differs := i >= 0 && (restored || a.differs(i, j)) || i < 0 && j >= 0 && f.NullIfMissing
+		differs := (i >= 0 && (restored || a.differs(i, j))) || (i < 0 && j >= 0 && f.NullIfMissing)
 		if selectsKeys := slices.Contains(c.Key, f.Name) || s.Where.Reads(f.Name); differs && (selectsKeys || !f.Hidden) {
 			fields, keyChanged = append(fields, f.Name), keyChanged || selectsKeys
 		}
@@ -135,5 +135,5 @@ func sameCollation(a, b *schema.Column) bool {
 		return slices.ContainsFunc([]string{"_general_ci", "_swedish_ci", "_0900_ai_ci", "_uca1400_ai_ci"},
 			func(suffix string) bool { return c.Collation == c.Charset+suffix })
 	}
-	return a.Charset == b.Charset && (a.Collation == b.Collation || a.Collation == "" && isDefault(b) || b.Collation == "" && isDefault(a))
+	return a.Charset == b.Charset && (a.Collation == b.Collation || (a.Collation == "" && isDefault(b)) || (b.Collation == "" && isDefault(a)))
 }

@@ -44,7 +44,7 @@ func family(t schema.Type, flavor schema.Flavor) schema.Type {
 func convertColumn(from, to *schema.Column, flavor schema.Flavor) conversion {
 	losesNull := from.Nullable && !to.Nullable
 	// Even in strict mode, these columns replace NULL. AUTO_INCREMENT also replaces 0.
-	if to.AutoIncrement && !from.AutoIncrement || losesNull && to.Type == schema.TypeTimestamp {
+	if (to.AutoIncrement && !from.AutoIncrement) || (losesNull && to.Type == schema.TypeTimestamp) {
 		return changes
 	}
 	return max(narrows.onlyIf(losesNull), convertType(from, to, flavor))
@@ -64,7 +64,7 @@ func convertType(from, to *schema.Column, flavor schema.Flavor) conversion {
 	switch kind {
 	case schema.TypeInt:
 		a, b := max(from.Type, schema.TypeTinyInt), max(to.Type, schema.TypeTinyInt)
-		return max(losesSign, narrows.onlyIf(b < a || b == a && from.Unsigned != to.Unsigned))
+		return max(losesSign, narrows.onlyIf(b < a || (b == a && from.Unsigned != to.Unsigned)))
 	case schema.TypeDecimal:
 		return max(losesSign, rounds, narrows.onlyIf(integerDigits(to) < integerDigits(from)))
 	case schema.TypeDouble:
@@ -79,7 +79,7 @@ func convertType(from, to *schema.Column, flavor schema.Flavor) conversion {
 		pads := to.Type == schema.TypeBinary && (from.Type != to.Type || capacity(from) != capacity(to))
 		shrinks := capacity(to) < capacity(from)
 		// MySQL 5.x cuts a BLOB even in strict mode.
-		return max(changes.onlyIf(pads || shrinks && from.Type >= schema.TypeTinyBlob), narrows.onlyIf(shrinks))
+		return max(changes.onlyIf(pads || (shrinks && from.Type >= schema.TypeTinyBlob)), narrows.onlyIf(shrinks))
 	case schema.TypeEnum, schema.TypeSet:
 		return convertLabels(from, to)
 	}
@@ -146,7 +146,7 @@ func convertText(from, to *schema.Column) conversion {
 // reencodeText handles a TEXT that MODIFY gives another character set, in which it may need more bytes.
 // CONVERT TO CHARACTER SET enlarges the type instead.
 func reencodeText(from, to *schema.Column) conversion {
-	sameBytes := from.Charset == to.Charset || strings.HasPrefix(to.Charset, "utf8") && (from.Charset == "ascii" || strings.HasPrefix(from.Charset, "utf8"))
+	sameBytes := from.Charset == to.Charset || (strings.HasPrefix(to.Charset, "utf8") && (from.Charset == "ascii" || strings.HasPrefix(from.Charset, "utf8")))
 	return narrows.onlyIf(!sameBytes && from.Type == to.Type && to.Type >= schema.TypeTinyText && to.Type < schema.TypeLongText)
 }
 
@@ -154,7 +154,7 @@ func convertCharset(from, to *schema.Column) conversion {
 	isUnicode := func(c *schema.Column) bool { // MariaDB's JSON has no character set
 		return slices.Contains([]string{"", "utf8mb4", "utf16", "utf16le", "utf32", "gb18030"}, c.Charset)
 	}
-	fits := from.Charset == to.Charset || from.Charset == "ascii" || isUnicode(to) || to.Charset == "utf8mb3" && !isUnicode(from)
+	fits := from.Charset == to.Charset || from.Charset == "ascii" || isUnicode(to) || (to.Charset == "utf8mb3" && !isUnicode(from))
 	return narrows.onlyIf(!fits)
 }
 

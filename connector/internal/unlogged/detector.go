@@ -215,7 +215,7 @@ func (s *statement) findCause(reason mark.Reason, id schema.ID, skip func(mark.O
 	if skip != nil {
 		outputs = slices.DeleteFunc(outputs, skip)
 	}
-	if len(outputs) == 0 || s.isEmpty(id) && (reason == mark.Removed || reason == mark.Values) {
+	if len(outputs) == 0 || (s.isEmpty(id) && (reason == mark.Removed || reason == mark.Values)) {
 		return nil
 	}
 	return []mark.Cause{{Reason: reason, Outputs: outputs}}

@@ -61,7 +61,7 @@ func (s *statement) checkNewName(r schema.Rename, follows func(mark.Output) bool
 	before, after := s.before[r.From], s.cfg.Tracker.Table(r.To)
 	rekeys := before != nil && after != nil && s.cfg.Rekeys(before, after)
 	f := Finding{UnloggedChange: schema.UnloggedChange{Table: r.To, Operation: renameTable, Adds: true}, From: r.From}
-	f.KeepsTopic = rekeys || s.cfg.Connector.Filter.HasChangeTopic(r.From) && s.mayKeepTopic(before, after)
+	f.KeepsTopic = rekeys || (s.cfg.Connector.Filter.HasChangeTopic(r.From) && s.mayKeepTopic(before, after))
 	f.Causes = s.findCause(mark.Incomplete, r.To, func(o mark.Output) bool {
 		if o.Contract == "" && f.KeepsTopic {
 			return rekeys

@@ -72,7 +72,7 @@ func (s *statement) checkSwap(r schema.Rename) {
 		}
 	}
 	s.addValues(onlineChange, r.To, a, nil)
-	if c.Restricts || a != nil && a.mayHaveDuplicates() {
+	if c.Restricts || (a != nil && a.mayHaveDuplicates()) {
 		s.addRows(schema.UnloggedChange{Table: r.To, Operation: alterIgnore, Removes: true})
 	}
 }

@@ -44,7 +44,8 @@ func TestPostQueue_BoundedAndEnded(t *testing.T) {
 			t.Errorf("request %d: added is %v", i, added)
 		}
 	}
-	if q.Close(0); ended != maxPendingPosts {
+	q.Close(0)
+	if ended != maxPendingPosts {
 		t.Errorf("%d requests have ended", ended)
 	}
 }

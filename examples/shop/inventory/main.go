@@ -20,7 +20,8 @@ import (
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	if err := run(ctx); ctx.Err() == nil {
+	err := run(ctx)
+	if ctx.Err() == nil {
 		log.Fatal(err)
 	}
 	stop()

@@ -217,7 +217,8 @@ func TestArchiver_DeletesOnlyAsConfirmedOwner(t *testing.T) {
 			state.Position.Prepared = []event.Branch{{GTID: end.GTIDs.String(), File: first.File, Offset: first.Offset, Before: first.GTIDs.String()}}
 		},
 	} {
-		if expire(change); bytes.Count(f.readAll(first), []byte("row")) < 3 {
+		expire(change)
+		if bytes.Count(f.readAll(first), []byte("row")) < 3 {
 			t.Fatalf("%s: a needed segment was deleted", name)
 		}
 	}

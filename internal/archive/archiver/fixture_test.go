@@ -265,7 +265,8 @@ func (f *fixture) readAll(pos event.Position) (data []byte) {
 			}
 		}
 		pos = cursor.Segment().End
-		if _ = cursor.Close(); !errors.Is(err, io.EOF) {
+		_ = cursor.Close()
+		if !errors.Is(err, io.EOF) {
 			break
 		}
 	}

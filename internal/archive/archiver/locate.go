@@ -105,7 +105,8 @@ func (a *Archiver) verifyOffset(ctx context.Context, s *candidate, p point) (val
 	}
 	valid, err = binlog.VerifyOffset(ctx, s.conn.Query, p.Position)
 	listed := slices.Contains(s.Files, p.File)
-	if valid = valid && listed; err != nil || !listed || p.segment == nil {
+	valid = valid && listed
+	if err != nil || !listed || p.segment == nil {
 		return valid, err
 	}
 	valid = valid && p.segment.Instance == s.Info.Instance

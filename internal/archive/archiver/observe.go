@@ -23,7 +23,7 @@ func (a *Archiver) Observe(ctx context.Context) {
 		sleepUnless(ctx, delay, time.Second, func() bool {
 			// The position of a running connector changes constantly.
 			stored := a.connector.Stored()
-			return stored.Revision != revision || !stored.Owned && a.needed().String() != needed
+			return stored.Revision != revision || (!stored.Owned && a.needed().String() != needed)
 		})
 	}
 }

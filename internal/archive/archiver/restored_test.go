@@ -68,7 +68,8 @@ func TestArchiver_GaleraWithLocalGTIDs(t *testing.T) {
 	f.store(f.end())
 	f.await("the other node", func(s *Status) bool { return s.Server == b.Addr() })
 	f.insert("a", "row-4")
-	if f.awaitEnd(); f.timelines() != 2 || bytes.Contains(f.readAll(first), []byte("row-4")) {
+	f.awaitEnd()
+	if f.timelines() != 2 || bytes.Contains(f.readAll(first), []byte("row-4")) {
 		t.Errorf("the archive continues on the other node, with %d timelines", f.timelines())
 	}
 }

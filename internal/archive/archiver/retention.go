@@ -91,7 +91,8 @@ func (a *Archiver) confirmNeeded(ctx context.Context) ([]event.Position, error) 
 // expire deletes expired segments, and returns the catalog of the others.
 func (a *Archiver) expire(ctx context.Context, catalog *archive.Catalog, needed []event.Position, reserve int64) (*archive.Catalog, error) {
 	expiry, err := a.archive.Expire(ctx, catalog, needed, reserve, time.Now())
-	switch a.reportExpiry(ctx, err); {
+	a.reportExpiry(ctx, err)
+	switch {
 	case err != nil: // the failed request may have deleted its segment
 		return a.readCatalog(ctx)
 	case expiry.Deleted == 0:

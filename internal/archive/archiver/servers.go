@@ -47,7 +47,8 @@ func (a *Archiver) dialServers(ctx context.Context) (servers, error) {
 	var errs []error
 	for _, e := range endpoints {
 		s, err := dialServer(ctx, cfg, e, position.Files)
-		if errs = append(errs, err); err == nil {
+		errs = append(errs, err)
+		if err == nil {
 			usable = append(usable, s)
 		}
 		if reportErr := a.reportUnlogged(ctx, e, err); reportErr != nil {

@@ -85,7 +85,7 @@ func (a *Archiver) Frontier() (pos event.Position, known bool) {
 			pos = t.frontier
 		}
 	})
-	if pos.IsZero() || needed.IsZero() || reached(needed, pos) && !reached(pos, needed) {
+	if pos.IsZero() || needed.IsZero() || (reached(needed, pos) && !reached(pos, needed)) {
 		return stored, known
 	}
 	return pos, known
@@ -171,7 +171,8 @@ func (t *tracker) shouldLog(kind, text string) bool {
 func (t *tracker) beginChain(start *location, inList bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.status.Server = ""; inList {
+	t.status.Server = ""
+	if inList {
 		t.status.Server = start.server.Endpoint.String()
 	}
 	t.chain, t.end, t.detached = archive.ChainID{}, start.Position, start.String() != t.status.To.String()
@@ -217,7 +218,8 @@ func (t *tracker) addProgress(committed time.Time, idle, flushed bool) {
 	if t.status.Err != nil {
 		return
 	}
-	if t.status.State, t.idle = Archiving, idle; idle {
+	t.status.State, t.idle = Archiving, idle
+	if idle {
 		committed = time.Now()
 	}
 	t.readUpTo = cmp.Or(committed, t.readUpTo)

@@ -80,7 +80,8 @@ func listAbandoned(ctx context.Context, dataDir string, cfg archive.Config, now 
 		if s.storeLocation == locationOf(cfg) {
 			continue
 		}
-		if s.Abandoned = cmp.Or(s.Abandoned, now); s.isDirectory() {
+		s.Abandoned = cmp.Or(s.Abandoned, now)
+		if s.isDirectory() {
 			old := archive.Config{LocalDir: s.LocalDir, Prefix: cfg.Prefix}
 			old.Store.URL = s.URL
 			chains, _ := old.Chains(ctx)

@@ -42,7 +42,7 @@ func (c *chain) watch(ctx context.Context) error {
 		if err := c.deleteBacklog(ctx); err != nil {
 			return err
 		}
-		if changed := c.followNeeded(); !changed && !c.listingDue() || time.Now().Before(next) {
+		if changed := c.followNeeded(); (!changed && !c.listingDue()) || time.Now().Before(next) {
 			continue
 		}
 		v, err := c.list(ctx, 0)
@@ -55,7 +55,8 @@ func (c *chain) watch(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if failures++; c.tracker.isCovered() || v.needed.IsZero() {
+		failures++
+		if c.tracker.isCovered() || v.needed.IsZero() {
 			failures = 0
 		}
 		next = time.Now().Add(backoff.Delay(failures))
@@ -163,7 +164,8 @@ func (c *chain) watchServer() func(context.Context) error {
 		interval, checksMember := planChecks(w.Current, w.List)
 		defer func() { next = time.Now().Add(interval) }()
 		s, err := c.inspectServer(ctx)
-		if failure = err; err == nil {
+		failure = err
+		if err == nil {
 			now = s
 		} else if errors.Is(err, server.ErrUnlogged) {
 			return err
@@ -235,7 +237,7 @@ func (c *chain) inspectServer(ctx context.Context) (*server.Server, error) {
 // avoids that server while it has the filter. A server that cannot be inspected passes with a warning,
 // because it may be the only one with these transactions.
 func (c *chain) checkLogging(ctx context.Context, end event.Position) error {
-	if checked := c.checked.Load(); c.cfg.Source.List == nil || checked != nil && reached(*checked, end) {
+	if checked := c.checked.Load(); c.cfg.Source.List == nil || (checked != nil && reached(*checked, end)) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.checkTimeout)

@@ -31,7 +31,7 @@ type Archive struct {
 // BeginSession opens the archive, unless it works with the same settings or cfg is nil. An error
 // is reported only when the archive is needed.
 func (a *Archive) BeginSession(ctx context.Context, cfg *archive.Config) {
-	if cfg == nil || !a.failed.Swap(false) && a.opened != nil && reflect.DeepEqual(a.cfg, cfg) {
+	if cfg == nil || (!a.failed.Swap(false) && a.opened != nil && reflect.DeepEqual(a.cfg, cfg)) {
 		return
 	}
 	a.Close()

@@ -24,7 +24,8 @@ func TestArchive_ReopensAfterStoreFailure(t *testing.T) {
 	expect := func(want bool, sessionErr error) {
 		t.Helper()
 		before := a.Opened()
-		if a.BeginSession(ctx, cfg); (a.Opened() != before) != want {
+		a.BeginSession(ctx, cfg)
+		if (a.Opened() != before) != want {
 			t.Errorf("after %v: reopened is %t", sessionErr, !want)
 		}
 	}

@@ -21,7 +21,7 @@ var _ = mutant.Replace(mutant.NewestChain, (*AddedTables).Switch,
 		before, after := a.captured, parseFilter(filter, chain)
 		a.captured = after
 		onlyIn := func(has, lacks func(schema.ID) bool) []schema.ID {
-			return slices.DeleteFunc(listCaptured(filter, tracker), func(id schema.ID) bool { return lacks == nil || lacks(id) || has != nil && !has(id) })
+			return slices.DeleteFunc(listCaptured(filter, tracker), func(id schema.ID) bool { return lacks == nil || lacks(id) || (has != nil && !has(id)) })
 		}
 		if ids := onlyIn(before, after); len(ids) > 0 {
 			log.Warn("the binlog archive has no rows of tables that were added later; their changes after this position are not published", logFields(ids, at)...)

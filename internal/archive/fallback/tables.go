@@ -61,7 +61,7 @@ func (a *AddedTables) Filter() func(schema.ID) bool { return a.captured }
 func (a *AddedTables) CheckChanges(log *zap.Logger, filter *config.Filter, changes []schema.Change) {
 	var ids []schema.ID
 	for _, ch := range changes {
-		if (ch.Kind == schema.Lost || ch.Table != nil && ch.Table.IsTable()) && filter.Table(ch.ID) {
+		if (ch.Kind == schema.Lost || (ch.Table != nil && ch.Table.IsTable())) && filter.Table(ch.ID) {
 			ids = append(ids, ch.ID)
 		}
 	}
@@ -130,7 +130,7 @@ func parseFilter(filter *config.Filter, chain *archive.Origin) func(schema.ID) b
 	signals := chain.SignalTable
 	lists, err := config.ParseLists(chain.Lists)
 	return func(id schema.ID) bool {
-		return strings.EqualFold(id.String(), signals) || err == nil && lists.Table(id)
+		return strings.EqualFold(id.String(), signals) || (err == nil && lists.Table(id))
 	}
 }
 

@@ -140,7 +140,8 @@ func AppendScaled(dst []byte, unscaled int64, scale int) []byte {
 		dst, unscaled = append(dst, '-'), -unscaled
 	}
 	n, one := uint64(unscaled), Powers[scale]
-	if dst = digits.AppendUint(dst, n/one); scale == 0 {
+	dst = digits.AppendUint(dst, n/one)
+	if scale == 0 {
 		return dst
 	}
 	point := len(dst)

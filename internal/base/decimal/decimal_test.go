@@ -103,7 +103,7 @@ func TestDecimal_RoundTrip(t *testing.T) {
 			t.Fatalf("two's complement %x, want %x", wide, want)
 		}
 		got, err := s.Unscaled(b)
-		if err != nil || precision <= MaxSmall && got != unscaled.Int64() {
+		if err != nil || (precision <= MaxSmall && got != unscaled.Int64()) {
 			t.Fatalf("unscaled %d, want %s (%v)", got, unscaled, err)
 		}
 		if text := printPacked(&s, b, scale); text != plain(unscaled, scale) {
@@ -145,7 +145,7 @@ func FuzzDecimal(f *testing.F) {
 		}
 		text := printPacked(&s, b, int(scale))
 		want, ok := new(big.Int).SetString(strings.Replace(text, ".", "", 1), 10)
-		if !ok || precision <= MaxSmall && want.Int64() != n {
+		if !ok || (precision <= MaxSmall && want.Int64() != n) {
 			t.Errorf("%s for %d", text, n)
 		}
 	})

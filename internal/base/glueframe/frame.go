@@ -57,7 +57,7 @@ type Parser struct {
 
 // Parse returns a record's schema version and its uncompressed data, which is valid until the next call.
 func (p *Parser) Parse(record []byte) (u UUID, data []byte, err error) {
-	if len(record) < headerSize || record[0] != formatVersion || record[1] != uncompressed && record[1] != compressed {
+	if len(record) < headerSize || record[0] != formatVersion || (record[1] != uncompressed && record[1] != compressed) {
 		return u, nil, errors.New("it does not start with a Glue schema version")
 	}
 	u, data = UUID(record[2:]), record[headerSize:]
@@ -72,7 +72,8 @@ func (p *Parser) Parse(record []byte) (u UUID, data []byte, err error) {
 
 func (p *Parser) inflate(data []byte) (err error) {
 	const maxRetained = 1 << 20
-	if p.output.Reset(); p.output.Cap() > maxRetained {
+	p.output.Reset()
+	if p.output.Cap() > maxRetained {
 		p.output = bytes.Buffer{}
 	}
 	p.input.Reset(data)

@@ -81,7 +81,8 @@ func (c *calendar) wallMillis() int64 {
 	}
 	// The week-based year (pattern letter Y) is BC if the date computed from the other fields
 	// is BC.
-	if year = c.values[fieldWeekYear]; time.UnixMilli(millis).UTC().Year() <= 0 {
+	year = c.values[fieldWeekYear]
+	if time.UnixMilli(millis).UTC().Year() <= 0 {
 		year = 1 - year
 	}
 	return c.weekDate(year).UnixMilli() + timeOfDay
@@ -108,8 +109,8 @@ func (c *calendar) dayField() calendarField {
 		weekdayInMonth = max(c.stamps[fieldWeekdayInMonth], c.stamps[fieldDayOfWeek])
 		latest = max(weekOfMonth, weekdayInMonth, c.stamps[fieldWeekOfYear])
 	}
-	inMonth := latest == weekOfMonth && c.stamps[fieldWeekOfMonth] >= c.stamps[fieldWeekOfYear] ||
-		latest == weekdayInMonth && c.stamps[fieldWeekdayInMonth] >= c.stamps[fieldWeekOfYear]
+	inMonth := (latest == weekOfMonth && c.stamps[fieldWeekOfMonth] >= c.stamps[fieldWeekOfYear]) ||
+		(latest == weekdayInMonth && c.stamps[fieldWeekdayInMonth] >= c.stamps[fieldWeekOfYear])
 	switch {
 	case latest == c.stamps[fieldDayOfMonth]:
 		return fieldDayOfMonth

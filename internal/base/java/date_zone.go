@@ -66,12 +66,14 @@ func (z zone) toUTC(wallMillis int64) (int64, error) {
 // parseZone reads a time zone for the pattern letter z or Z: +hhmm, GMT, GMT+h:mm or a name.
 func (p *dateParser) parseZone() error {
 	if p.acceptFold("GMT") {
-		if p.zone = (zone{}); !p.atSign() {
+		p.zone = (zone{})
+		if !p.atSign() {
 			return nil
 		}
 		return p.parseOffset(1, ":", true)
 	}
-	if p.rest = skipBlanks(p.rest); p.atSign() {
+	p.rest = skipBlanks(p.rest)
+	if p.atSign() {
 		return p.parseOffset(2, "", true)
 	}
 	// Reject a zone name that follows another time zone in the input, because Java then
@@ -133,7 +135,8 @@ func (p *dateParser) parseOffset(minHourDigits int, separator string, hasMinutes
 			return errDateMismatch
 		}
 	}
-	if p.zone = (zone{minutes: 60*hours + minutes}); negative {
+	p.zone = (zone{minutes: 60*hours + minutes})
+	if negative {
 		p.zone.minutes = -p.zone.minutes
 	}
 	return nil

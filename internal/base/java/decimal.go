@@ -67,7 +67,8 @@ func unscaledDigits(buf *[100]byte, b []byte) (digits []byte, negative bool) {
 		end := max(0, len(b)-8*i)
 		part := b[max(0, end-8):end]
 		copy(word[8-len(part):], part)
-		if limbs[i] = binary.BigEndian.Uint64(word[:]); negative {
+		limbs[i] = binary.BigEndian.Uint64(word[:])
+		if negative {
 			limbs[i], carry = bits.Add64(^limbs[i], 0, carry)
 		}
 	}

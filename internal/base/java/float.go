@@ -16,7 +16,7 @@ func AppendFloat(dst []byte, f float64, size int) []byte {
 	}
 	abs := math.Abs(f)
 	switch {
-	case abs >= 1e-3 && abs < 1e7 || abs == 0:
+	case (abs >= 1e-3 && abs < 1e7) || abs == 0:
 		return appendPlainFloat(dst, f, size)
 	case abs <= math.MaxFloat64:
 		return appendScientific(dst, f, size)

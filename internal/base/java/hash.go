@@ -46,7 +46,8 @@ func BigDecimalHash(unscaled []byte, scale int) int32 {
 			b = b ^ 0xFF + carry
 			b, carry = b&0xFF, b>>8
 		}
-		if h += b << (i % 4 * 8) * weight; i%4 == 3 {
+		h += b << (i % 4 * 8) * weight
+		if i%4 == 3 {
 			weight *= 31
 		}
 	}

@@ -107,7 +107,7 @@ func newEngines(t *translation, prefix, suffix string) engines {
 func (re *Regexp) isLinear(text string, whole bool) bool {
 	last, _ := utf8.DecodeLastRuneInString(text)
 	switch {
-	case (re.hasInnerInputEnd || re.hasInputEnd && !whole) && strings.ContainsRune(lineTerminators, last):
+	case (re.hasInnerInputEnd || (re.hasInputEnd && !whole)) && strings.ContainsRune(lineTerminators, last):
 		return false
 	case re.needsBacktracking:
 		return false

@@ -83,7 +83,8 @@ func (p *regexpParser) parseFlags(end byte) (found bool, err error) {
 	}
 	p.accept(m[0])
 	for i, letter := range m[1] + m[2] {
-		switch on := i < len(m[1]); letter {
+		on := i < len(m[1])
+		switch letter {
 		case 'i':
 			p.flags.ignoreCase = on
 		case 'm':
@@ -150,7 +151,7 @@ func (p *regexpParser) parseGroup() (fragment, error) {
 	if !p.accept(")") {
 		return f, errors.New("missing closing )")
 	}
-	if open == "(?>" || open == "(?:" && p.quantifiers > quantifiers && p.atQuantifier() {
+	if open == "(?>" || (open == "(?:" && p.quantifiers > quantifiers && p.atQuantifier()) {
 		p.backtracking.WriteString(mergeBarrier)
 	}
 	p.emit(")")

@@ -273,8 +273,8 @@ func (p *regexpParser) parseAnchor() (linear, backtracking string) {
 // atQuantifier reports whether a quantifier comes next. A "{" that is not followed by a digit
 // is a literal: Java rejects it, but cdcd 0.2 accepted it.
 func (p *regexpParser) atQuantifier() bool {
-	return p.rest != "" && strings.IndexByte("?*+", p.rest[0]) >= 0 ||
-		len(p.rest) > 1 && p.rest[0] == '{' && isDigit(rune(p.rest[1]))
+	return (p.rest != "" && strings.IndexByte("?*+", p.rest[0]) >= 0) ||
+		(len(p.rest) > 1 && p.rest[0] == '{' && isDigit(rune(p.rest[1])))
 }
 
 const unbounded = -1
@@ -303,7 +303,7 @@ func (p *regexpParser) parseRepeatCount() (least, most int, err error) {
 	case m[3] == "":
 		most = unbounded
 	}
-	if max(least, most) > maxRepeat || most != unbounded && most < least {
+	if max(least, most) > maxRepeat || (most != unbounded && most < least) {
 		return 0, 0, errors.New("invalid repeat count")
 	}
 	return least, most, nil

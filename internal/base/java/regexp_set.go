@@ -106,13 +106,13 @@ func (s runeSet) pattern() string {
 }
 
 func appendPatternRune(dst []byte, r rune) []byte {
-	if isASCIILetter(r) || isDigit(r) || r >= utf8.RuneSelf && utf8.ValidRune(r) {
+	if isASCIILetter(r) || isDigit(r) || (r >= utf8.RuneSelf && utf8.ValidRune(r)) {
 		return utf8.AppendRune(dst, r)
 	}
 	return fmt.Appendf(dst, `\x{%x}`, r)
 }
 
-func isASCIILetter(r rune) bool { return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' }
+func isASCIILetter(r rune) bool { return (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') }
 
 func isDigit(r rune) bool { return r >= '0' && r <= '9' }
 

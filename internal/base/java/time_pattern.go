@@ -109,7 +109,8 @@ func (p TimePattern) Append(dst []byte, t time.Time) []byte {
 	_, offset := t.Zone()
 	wall := t.UTC().Add(time.Duration(offset) * time.Second) // avoids a zone lookup for each part
 	for _, part := range p.parts {
-		switch width := len(part.Text); part.Letter {
+		width := len(part.Text)
+		switch part.Letter {
 		case 0:
 			dst = append(dst, part.Text...)
 		case 'y', 'u', 'Y':

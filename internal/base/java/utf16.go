@@ -57,7 +57,8 @@ func TruncateString(dst []byte, start, n int) []byte {
 func StringLength(s []byte) (n int) {
 	for len(s) > 0 {
 		r, size := DecodeRune(s)
-		if n++; r > 0xFFFF {
+		n++
+		if r > 0xFFFF {
 			n++
 		}
 		s = s[size:]
@@ -70,7 +71,8 @@ func StringLength(s []byte) (n int) {
 func AppendUTF8(dst, s []byte) []byte {
 	for len(s) > 0 {
 		r, size := DecodeRune(s)
-		if s = s[size:]; utf16.IsSurrogate(r) {
+		s = s[size:]
+		if utf16.IsSurrogate(r) {
 			r = '?'
 		}
 		dst = utf8.AppendRune(dst, r)

@@ -156,7 +156,8 @@ func (p *Reader) readInPlace(length int) ([]byte, error) {
 func (p *Reader) readLarge() error {
 	dst := p.large[len(p.large):][:p.missing]
 	n := copy(dst, p.buf[p.start:p.end])
-	if p.start += n; n == 0 {
+	p.start += n
+	if n == 0 {
 		var err error
 		if n, err = io.ReadAtLeast(p.in, dst, 1); err != nil {
 			return err

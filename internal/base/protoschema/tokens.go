@@ -40,7 +40,8 @@ func resolveTypes(words []string) []string {
 		for !absolute && scope != "" && !declared[scope+first] {
 			scope = scope[:strings.LastIndexByte(scope[:len(scope)-1], '.')+1]
 		}
-		if words[i] = name; !absolute {
+		words[i] = name
+		if !absolute {
 			words[i] = scope + name
 		}
 	}

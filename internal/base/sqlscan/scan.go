@@ -83,5 +83,5 @@ func Word(s string) (n int) {
 
 // IsWordByte reports whether c can be part of a keyword or an unquoted name.
 func IsWordByte(c byte) bool {
-	return c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'z' || c == '_' || c == '$' || c >= 0x80
+	return (c >= '0' && c <= '9') || (c|0x20 >= 'a' && c|0x20 <= 'z') || c == '_' || c == '$' || c >= 0x80
 }

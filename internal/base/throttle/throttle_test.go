@@ -37,7 +37,8 @@ func TestAcquire_AfterLargeRow(t *testing.T) {
 				})
 			}
 			virtual.Sleep(after)
-			if l.Set(tc.limits); tc.cancel {
+			l.Set(tc.limits)
+			if tc.cancel {
 				cancel()
 			}
 			waiters.Wait()
@@ -49,7 +50,8 @@ func TestSettle_IgnoresQueryFromBeforeChange(t *testing.T) {
 	l := New(Limits{Rows: 1e6})
 	g := l.Reserve(25_000, Usage{})
 	l.Set(Limits{Bytes: 1})
-	if l.Settle(g, Usage{25_000, 32 << 20}); !l.Ready() {
+	l.Settle(g, Usage{25_000, 32 << 20})
+	if !l.Ready() {
 		t.Error("the query was charged at the new limit")
 	}
 }

@@ -40,7 +40,7 @@ func NewRDS(o RDSOptions, redactor *strings.Replacer) *RDS {
 
 // Equal reports whether two signers have the same options. Either may be nil.
 func (r *RDS) Equal(other *RDS) bool {
-	return r == other || r != nil && other != nil && r.options == other.options
+	return r == other || (r != nil && other != nil && r.options == other.options)
 }
 
 // String hides the credentials.

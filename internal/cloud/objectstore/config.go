@@ -128,7 +128,7 @@ func (c Config) validateS3(bucket string) error {
 // endpointHost returns the host name in lower case, or "" if the endpoint is invalid.
 func endpointHost(endpoint string) string {
 	u, err := url.Parse(endpoint)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || strings.ContainsAny(endpoint, "@?#") {
+	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || strings.ContainsAny(endpoint, "@?#") {
 		return ""
 	}
 	return strings.ToLower(u.Hostname())

@@ -12,7 +12,7 @@ func TestValidate(t *testing.T) {
 	check := func(c Config, field string) {
 		t.Helper()
 		err := c.Validate()
-		if e, ok := errors.AsType[*ConfigError](err); ok != (field != "") || ok && (e.Field != field || strings.Contains(e.Error(), "s3cret")) {
+		if e, ok := errors.AsType[*ConfigError](err); ok != (field != "") || (ok && (e.Field != field || strings.Contains(e.Error(), "s3cret"))) {
 			t.Errorf("%+v: %v, want the invalid field %q", c, err, field)
 		}
 	}

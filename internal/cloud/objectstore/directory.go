@@ -230,7 +230,7 @@ func (d *directory) Get(ctx context.Context, key string) (io.ReadCloser, error) 
 		ctx, timer, stop := d.watchStall(ctx, key)
 		defer stop()
 		err := d.withRoot(ctx, OpGet, func(root *os.Root) error {
-			if info, err := root.Stat(key); isMissing(err) || err == nil && info.IsDir() {
+			if info, err := root.Stat(key); isMissing(err) || (err == nil && info.IsDir()) {
 				return fs.ErrNotExist
 			}
 			f, err := root.Open(key)
@@ -263,7 +263,8 @@ func (d *directory) walk(ctx context.Context, dir, prefix string, yield func(Obj
 		entries, err = readDirectory(root, dir, prefix, func() { timer.Reset(d.stallTimeout) })
 		return err
 	})
-	if stop(); err != nil {
+	stop()
+	if err != nil {
 		yield(Object{}, err)
 		return false
 	}
@@ -313,7 +314,8 @@ func readEntries(root *os.Root, dir string, progress func()) (entries []fs.DirEn
 	defer f.Close()
 	for {
 		batch, err := f.ReadDir(100)
-		if entries = append(entries, batch...); errors.Is(err, io.EOF) {
+		entries = append(entries, batch...)
+		if errors.Is(err, io.EOF) {
 			return entries, nil
 		} else if err != nil {
 			return entries, err

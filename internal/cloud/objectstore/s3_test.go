@@ -104,7 +104,8 @@ func TestS3_PrivateCAAndCorruption(t *testing.T) {
 
 func TestS3_Defaults(t *testing.T) {
 	endpoint := awstest.Start(t, func(w http.ResponseWriter, r *http.Request) {
-		if auth := r.Header.Get("Authorization"); r.URL.Path == "/container" {
+		auth := r.Header.Get("Authorization")
+		if r.URL.Path == "/container" {
 			awstest.ServeCredentials(w, r)
 		} else if r.URL.Path != "/bucket/p/a" || !strings.Contains(auth, "=container/") || !strings.Contains(auth, "/us-east-1/") {
 			t.Errorf("request for %s with %s", r.URL, auth)
@@ -271,7 +272,8 @@ func TestS3_LimitsResponsesExceptObjects(t *testing.T) {
 func TestS3_Exists(t *testing.T) {
 	for _, status := range []int{http.StatusOK, http.StatusNotFound, http.StatusForbidden} {
 		s := open(t, mockBucket(t, func(w http.ResponseWriter, r *http.Request) {
-			if w.WriteHeader(status); r.Method != http.MethodHead || r.URL.Path != "/bucket/a" {
+			w.WriteHeader(status)
+			if r.Method != http.MethodHead || r.URL.Path != "/bucket/a" {
 				t.Errorf("got %s %s", r.Method, r.URL)
 			}
 		})).(interface {

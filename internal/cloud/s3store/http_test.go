@@ -51,7 +51,7 @@ func TestHTTPClient_Progress(t *testing.T) {
 				virtual.Sleep(test.caller)
 				_, err = io.ReadAll(response.Body)
 			}
-			if _, stall := errors.AsType[stallError](err); stall != test.fails || !stall && err != nil {
+			if _, stall := errors.AsType[stallError](err); stall != test.fails || (!stall && err != nil) {
 				t.Errorf("%s: error = %v", name, err)
 			}
 			virtual.Sleep(time.Hour) // lets the server finish

@@ -57,7 +57,7 @@ func (d Driver) Open(ctx context.Context, c objectstore.Config, loc objectstore.
 		if c.Endpoint != "" {
 			o.BaseEndpoint = &c.Endpoint
 		}
-		o.UsePathStyle = c.Addressing == "path" || c.Addressing == "" && o.BaseEndpoint != nil
+		o.UsePathStyle = c.Addressing == "path" || (c.Addressing == "" && o.BaseEndpoint != nil)
 	})
 	return s, nil
 }

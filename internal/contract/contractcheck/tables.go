@@ -130,7 +130,7 @@ func (t Tables) checkServer(ctx context.Context, changes []schema.Change, violat
 func isRepairable(changes []schema.Change, violations error) bool {
 	renames := slices.ContainsFunc(changes, func(ch schema.Change) bool { return ch.Kind == schema.Renamed })
 	return !hasViolation(violations, func(v *contract.Violation) bool {
-		return v.Code == format.CodeTableAmbiguous || v.Code == format.CodeTableMissing && renames
+		return v.Code == format.CodeTableAmbiguous || (v.Code == format.CodeTableMissing && renames)
 	})
 }
 

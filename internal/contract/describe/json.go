@@ -75,7 +75,8 @@ func describeValue(s *shape.Schema, numericDecimals bool) *jsonSchema {
 	case s.Kind == shape.Struct:
 		d.Title, d.Properties = s.Name, map[string]*jsonSchema{}
 		for _, f := range s.Fields {
-			if d.Properties[f.Name] = describeValue(f.Schema, numericDecimals); !f.Schema.Optional {
+			d.Properties[f.Name] = describeValue(f.Schema, numericDecimals)
+			if !f.Schema.Optional {
 				d.Required = append(d.Required, f.Name)
 			}
 		}

@@ -86,7 +86,8 @@ func runScenarios(t *testing.T, scenarios []scenario) {
 				if f.Stops {
 					text += "!"
 				}
-				if got = append(got, text); f.Fix == "" || f.Existing != (f.Line == 0) || strings.Contains(fmt.Sprint(f), "secret") {
+				got = append(got, text)
+				if f.Fix == "" || f.Existing != (f.Line == 0) || strings.Contains(fmt.Sprint(f), "secret") {
 					t.Errorf("malformed finding %+v", f)
 				}
 			}

@@ -83,7 +83,7 @@ func (c *connector) describeViolation(v contract.Violation, changes []*tableChan
 	for _, ch := range changes {
 		c.visitSources(ch.id, func(ct *contract.Contract, s *contract.Source) {
 			i := slices.IndexFunc(s.Fields, func(field contract.Field) bool { return field.Name == v.Field })
-			if ct.Topic != v.Topic || i < 0 && v.Field != "" {
+			if ct.Topic != v.Topic || (i < 0 && v.Field != "") {
 				return
 			}
 			f.Table = ch.id.String()

@@ -72,7 +72,8 @@ func (h *history) derive(t *schema.Table, source *version, renamed map[string]st
 			name = c.Name
 		}
 		if j := t.Column(name); j >= 0 {
-			if v.columns[j], v.definitions[j] = source.columns[i], source.definitions[i]; changed {
+			v.columns[j], v.definitions[j] = source.columns[i], source.definitions[i]
+			if changed {
 				v.definitions[j]++
 			}
 		}
@@ -84,9 +85,11 @@ func (h *history) derive(t *schema.Table, source *version, renamed map[string]st
 func (h *history) apply(out schema.Outcome) (changes []*tableChange) {
 	byName, sources := map[schema.ID]*tableChange{}, map[int]*version{}
 	set := func(id schema.ID, v *version) {
-		if old := h.current[id]; byName[id] == nil {
+		old := h.current[id]
+		if byName[id] == nil {
 			byName[id] = &tableChange{id: id, before: old}
-			if changes = append(changes, byName[id]); old != nil {
+			changes = append(changes, byName[id])
+			if old != nil {
 				sources[old.identity] = old
 			}
 		}
@@ -114,7 +117,8 @@ func (h *history) apply(out schema.Outcome) (changes []*tableChange) {
 		if c.after == nil {
 			continue
 		}
-		if c.source = sources[c.after.identity]; c.isRename() {
+		c.source = sources[c.after.identity]
+		if c.isRename() {
 			byName[c.source.ID].movedTo = c.after
 		}
 	}

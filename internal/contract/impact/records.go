@@ -55,7 +55,7 @@ func (d *recordDiff) compareKeys(a, b transform.Branch) {
 		d.noteChange(d.converters.Key, d.old.KeySchemas, d.next.KeySchemas)
 	}
 	before, after := d.old.SampleStrings(a.Key), d.next.SampleStrings(b.Key)
-	if differ && !bytes.Equal(d.sampleKey(a.Topic, x), d.sampleKey(b.Topic, y)) || len(before) == len(after) && !slices.Equal(before, after) {
+	if (differ && !bytes.Equal(d.sampleKey(a.Topic, x), d.sampleKey(b.Topic, y))) || (len(before) == len(after) && !slices.Equal(before, after)) {
 		oldKey, newKey := describeKeys(x, y)
 		d.found = append(d.found, Finding{
 			Code: keyChanged, Before: oldKey, After: newKey, Fix: layout.KeyChangeFix(x, y, d.next.Table),
@@ -99,7 +99,8 @@ func (d *recordDiff) compareInput(use transform.FieldUse, a, b *shape.Schema) {
 		if reported || !slices.Contains([]string{unitChanged, typeChanged, scaleChanged}, f.Code) {
 			continue
 		}
-		if f.Fix = "check that the transform produces the same results"; timeUnit(a) == timeUnit(b) {
+		f.Fix = "check that the transform produces the same results"
+		if timeUnit(a) == timeUnit(b) {
 			f.Severity = Warning // the transform may exist to absorb this change
 		}
 		d.found = append(d.found, f)
@@ -156,7 +157,7 @@ func (d *recordDiff) compareField(part, path string, a, b *shape.Schema) {
 		d.compareStructs(part, path, a, b)
 	case timeUnit(a) != "" && timeUnit(b) != "" && timeUnit(a) != timeUnit(b):
 		report(unitChanged, "changes from "+timeUnit(a)+" to "+timeUnit(b))
-	case a.Name == b.Name && (a.Kind < b.Kind && b.Kind <= shape.Int64 || a.Kind == shape.Float32 && b.Kind == shape.Float64):
+	case a.Name == b.Name && ((a.Kind < b.Kind && b.Kind <= shape.Int64) || (a.Kind == shape.Float32 && b.Kind == shape.Float64)):
 		report(typeWidened, "gets a wider type")
 	case a.Kind == shape.Int16 && b.Kind == shape.Boolean:
 		report(typeChanged, "changes its type, unless the connector already tracks it as BOOL, which a server prints as TINYINT(1)")

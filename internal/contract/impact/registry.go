@@ -71,7 +71,8 @@ func (s *subject) checkCompatibility(level registry.Level, schemaType string, ne
 				reason = "field " + b.Column() + ": " + reason
 			}
 			if key := b.Column() + b.Rule; !conflict[key] {
-				if conflict[key] = true; latest || !s.conflict[key] {
+				conflict[key] = true
+				if latest || !s.conflict[key] {
 					f.Message = fmt.Sprintf("subject %s rejects the new schema at compatibility %s%s: %s", next.Subject, level, condition, reason)
 					found = append(found, f)
 				}

@@ -93,7 +93,7 @@ func checkValues(props property.Map, local bool) error {
 			return fmt.Errorf("the node masks %s; pass the connector's file with --connector-file, or an administrator's --token", property.PublicName(name))
 		}
 		for _, m := range reference.FindAllStringSubmatch(props[name], -1) {
-			if !local || m[1] != "env" && m[1] != "file" {
+			if !local || (m[1] != "env" && m[1] != "file") {
 				return fmt.Errorf("%s affects the records, but the check cannot resolve its %s reference; pass a file that contains the value with --connector-file", property.PublicName(name), m[1])
 			}
 		}

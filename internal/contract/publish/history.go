@@ -38,7 +38,8 @@ func DecodeHistory(stored string) (History, error) {
 	}
 	h := make(History, max(1, len(texts)))
 	for i, text := range texts {
-		if h[i].Text = text; text != "" && err == nil {
+		h[i].Text = text
+		if text != "" && err == nil {
 			h[i].Contracts, err = contract.Parse("stored contracts", []byte(text))
 		}
 	}

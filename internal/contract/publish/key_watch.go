@@ -49,7 +49,7 @@ func (w *KeyWatch) customKeyColumns(t *schema.Table) []int {
 // CheckExcluded inspects the updates or deletes of an excluded GTID source. r.Reader may be nil.
 func (w *KeyWatch) CheckExcluded(r *event.Rows) {
 	custom := w.customKeyColumns(r.Table)
-	if r.Op == event.Delete && len(custom) > 0 || updatesAny(r, slices.Concat(custom, r.Table.Key)) {
+	if (r.Op == event.Delete && len(custom) > 0) || updatesAny(r, slices.Concat(custom, r.Table.Key)) {
 		w.warn(r.Table.ID, "pause key changes on the servers that gtid.source.* excludes, and snapshot the table again")
 	}
 }

@@ -136,7 +136,7 @@ func contractHasTableKey(c *contract.Contract, t *schema.Table) bool {
 	columns, _ := c.Bind(source, t) // All has reported any error
 	missing := slices.Clone(t.Key)
 	for i, column := range columns {
-		if f := &source.Fields[i]; c.Stream && !f.Hidden || slices.Contains(c.Key, f.Name) {
+		if f := &source.Fields[i]; (c.Stream && !f.Hidden) || slices.Contains(c.Key, f.Name) {
 			missing = slices.DeleteFunc(missing, func(k int) bool { return k == column })
 		}
 	}

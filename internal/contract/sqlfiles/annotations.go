@@ -54,7 +54,7 @@ func (s *splitter) readAccept(comment string) error {
 		return nil
 	}
 	before := strings.TrimRight(s.text[:s.offset], " \t")
-	if s.start >= 0 || before != "" && !strings.HasSuffix(before, "\n") {
+	if s.start >= 0 || (before != "" && !strings.HasSuffix(before, "\n")) {
 		return s.errorAt(s.offset, misplacedAccept)
 	}
 	if m[1] == "" {

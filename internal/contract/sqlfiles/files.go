@@ -71,7 +71,8 @@ func classify(path string, named bool) file {
 	case direction == ".down" && flyway == nil:
 		f.role = unused
 	case extension != ".sql" && direction != ".up" && !f.program:
-		if f.sections = true; !named {
+		f.sections = true
+		if !named {
 			f.role = unused
 		}
 	case strings.EqualFold(f.name, "down.sql") && hasPrismaSibling(path):
@@ -193,7 +194,7 @@ func (l *lister) addDirectory(path string) error {
 		return f.numbered && !f.data
 	})
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), ".") || flat && e.IsDir() {
+		if strings.HasPrefix(e.Name(), ".") || (flat && e.IsDir()) {
 			continue
 		}
 		if err := l.add(filepath.Join(path, e.Name()), false); err != nil {

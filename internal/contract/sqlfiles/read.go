@@ -83,7 +83,7 @@ func (r *reader) readMigrations(files []file) (all []Statement, err error) {
 			return nil, err
 		}
 		// Flyway resets the database before a migration's beforeEachMigrate callbacks.
-		reset = reset || f.role != unversioned && !f.numbered && !strings.HasPrefix(previous.event, "beforeEach")
+		reset = reset || (f.role != unversioned && !f.numbered && !strings.HasPrefix(previous.event, "beforeEach"))
 		previous = f
 		if len(s.statements) > 0 {
 			s.statements[0].ResetsDatabase, reset = reset, false

@@ -36,7 +36,8 @@ func newSplitter(file, text string, limit int) *splitter {
 // locate returns the position of an offset. Offsets must not decrease between calls.
 func (s *splitter) locate(offset int) (line, column int) {
 	for _, r := range s.text[s.located:offset] {
-		if s.column++; r == '\n' {
+		s.column++
+		if r == '\n' {
 			s.line, s.column = s.line+1, 1
 		}
 	}
@@ -90,7 +91,8 @@ func (s *splitter) scan(rest string) (int, error) {
 		return 2, s.finishStatement()
 	case rest[0] == ';':
 		// The server splits at semicolons even if the client uses another delimiter.
-		if s.body.add(";"); s.body.isOpen() {
+		s.body.add(";")
+		if s.body.isOpen() {
 			return 1, nil
 		}
 		return 1, s.finishStatement()

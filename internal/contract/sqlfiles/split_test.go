@@ -144,7 +144,7 @@ func FuzzSplit(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		all, err := readText(text)
 		text = string(textfile.Decode([]byte(text)))
-		if err != nil || strings.Contains(text, "${") || strings.Contains(text, "\r") && !strings.Contains(text, "\n") {
+		if err != nil || strings.Contains(text, "${") || (strings.Contains(text, "\r") && !strings.Contains(text, "\n")) {
 			return
 		}
 		for _, s := range all {

@@ -60,7 +60,8 @@ func (w *SchemaWatcher) RecordDDL(d *event.DDL) {
 	// Updating last compares the new table of an online schema change with the one it replaces.
 	for _, ch := range d.Changes {
 		for _, t := range ch.Stored() {
-			if delete(w.tables, t.ID); !t.Dropped && w.capture(t.ID) {
+			delete(w.tables, t.ID)
+			if !t.Dropped && w.capture(t.ID) {
 				w.tables[t.ID] = t
 			}
 		}

@@ -49,7 +49,8 @@ func Fix(m status.Mark) []mark.Step {
 	case len(m.Steps) > 0:
 		steps := []mark.Step{{Text: refusal + " until you follow these steps:"}}
 		for i, s := range append(slices.Clip(m.Steps), mark.Step{Text: action, Command: m.Fix}) {
-			if s.Text = strconv.Itoa(i+1) + ". " + s.Text; s.Command != "" {
+			s.Text = strconv.Itoa(i+1) + ". " + s.Text
+			if s.Command != "" {
 				s.Text += ":"
 			}
 			steps = append(steps, s)

@@ -198,7 +198,7 @@ func (o observation) lag() *float64 {
 	isReading := o.isWorking() && o.LagSeconds >= 0 && o.source.Replication != "stopped"
 	// A snapshot's rows are committed quickly, although the target still lacks most of the others.
 	isIncomplete := o.run.Blocking && o.CommitLagSeconds <= maxLag.Seconds()
-	if isIncomplete || !isReading && o.CommitLagSeconds <= 0 {
+	if isIncomplete || (!isReading && o.CommitLagSeconds <= 0) {
 		return nil
 	}
 	return new(max(o.LagSeconds, o.CommitLagSeconds, valueOrZero(o.source.ReplicaLagSeconds)))

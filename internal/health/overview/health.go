@@ -45,7 +45,7 @@ func (o observation) assessHealth() (health status.Health, worst finding) {
 			continue // without a position, a failed server check cannot hide a loss
 		}
 		effect := status.Warning
-		if f.isLoss || f.health == status.Failing && !f.isBackground && o.Target == stateRunning {
+		if f.isLoss || (f.health == status.Failing && !f.isBackground && o.Target == stateRunning) {
 			effect = status.Failing
 		}
 		if rank(effect) < rank(health) {

@@ -117,7 +117,7 @@ func (h *History) listSamples(now time.Time) []status.Sample {
 	samples := make([]status.Sample, 0, len(h.Points))
 	for i, p := range h.Points {
 		at := time.Unix(0, (h.End-int64(len(h.Points)-1-i))*int64(status.SampleInterval))
-		if len(samples) > 0 || p != (point{missing, missing}) && now.Sub(at) <= status.HistoryLength {
+		if len(samples) > 0 || (p != (point{missing, missing}) && now.Sub(at) <= status.HistoryLength) {
 			samples = append(samples, status.Sample{Time: at, RowsPerSecond: figure(p[0]), LagSeconds: figure(p[1])})
 		}
 	}

@@ -55,13 +55,14 @@ func (r *Reporter) Report(runs []connector.Run, now time.Time) map[string]*statu
 	reports := make(map[string]*status.RunReport, len(runs))
 	for _, run := range runs {
 		m := r.meters[run.Name]
-		if m == nil || m.deleted && m.run.Revision != run.Revision {
+		if m == nil || (m.deleted && m.run.Revision != run.Revision) {
 			m = &meter{ended: true}
 			r.meters[run.Name] = m
 		}
 		m.countRows(run.Rows, now)
 		m.run, m.seen = run, now
-		if m.baselines = m.baselines.update(run.State.Signals, now); run.Reason() != nil {
+		m.baselines = m.baselines.update(run.State.Signals, now)
+		if run.Reason() != nil {
 			m.baselines = nil // an outage must not lower the measured speed
 		}
 		reports[run.Name] = m.report()

@@ -49,7 +49,8 @@ func TestRates_CountEachRowOnce(t *testing.T) {
 			pause(&c)
 		}
 		v := viewOf(c)
-		if v.NodeReports = reports; second%10 == 0 {
+		v.NodeReports = reports
+		if second%10 == 0 {
 			h.addSample(v, observe(v, "shop"), slotOf(now))
 		}
 		if want := map[int]string{22: "100", 23: "0", 54: "0"}[second]; want != "" {

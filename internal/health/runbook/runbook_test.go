@@ -27,7 +27,7 @@ func readMessages(t testing.TB) map[string]string {
 func TestFind(t *testing.T) {
 	r := Load()
 	for message, want := range readMessages(t) {
-		if got, found := r.Find("", message); found == (want == "none") || found && !strings.Contains(got.Text, want) {
+		if got, found := r.Find("", message); found == (want == "none") || (found && !strings.Contains(got.Text, want)) {
 			t.Errorf("%s:\ngot %q, want %q", message, got.Text, want)
 		}
 		if n := testing.AllocsPerRun(100, func() { r.Find("", message) }); n > 0 {

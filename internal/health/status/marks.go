@@ -60,7 +60,8 @@ func ListMarks(connector string, marks []mark.Mark, writers repair.Writers) Mark
 	list := MarkList{Marks: []Mark{}, Through: 1} // a dismissal through 0 would include later causes
 	marked := findMarked(slices.Values(marks))
 	for _, m := range marks {
-		switch fixed := addFix(connector, m, writers); {
+		fixed := addFix(connector, m, writers)
+		switch {
 		case m.Reason.IsDamage():
 			list.Marks, list.Through = append(list.Marks, fixed), max(list.Through, m.Serial)
 		case marked[m.Output]:

@@ -138,7 +138,7 @@ func (r ApproveRequest) Validate() error {
 		return fmt.Errorf(`got %d "repairs", expected 1 to %d`, len(r.Repairs), MaxRequestedOutputs)
 	}
 	for _, a := range r.Repairs {
-		if a.Output.Table.Name == "" || a.Deletes < 0 || a.Writes != nil && *a.Writes < 0 {
+		if a.Output.Table.Name == "" || a.Deletes < 0 || (a.Writes != nil && *a.Writes < 0) {
 			return errors.New(`each repair needs an "output" with a table, and "deletes" and "writes" must not be negative`)
 		}
 	}

@@ -41,7 +41,7 @@ func isPartial(t *schema.Table) bool { return t.Version == 0 }
 // table may have that definition's hidden data, and only a comparison with it can show where.
 func (l *Ledger) losesEvidence(last *schema.Table, m move) bool {
 	t := m.result()
-	if isPartial(t) && !isPartial(last) || m.before.ID == m.to {
+	if (isPartial(t) && !isPartial(last)) || m.before.ID == m.to {
 		return isPartial(t) && !isPartial(last)
 	}
 	return slices.ContainsFunc(l.findSuspects(last, t), func(s suspect) bool {
@@ -114,7 +114,8 @@ func (l *Ledger) listFormers(renames []schema.Rename) map[schema.ID][]schema.ID 
 // noteFormers stores the result of listFormers. It omits uncaptured views, and moves among untracked tables.
 func (l *Ledger) noteFormers(formers map[schema.ID][]schema.ID, changes []schema.Change) {
 	for id, names := range formers {
-		if r := l.links.record(id); len(changes) > 0 || len(names) > 1 || l.isCaptured(id) {
+		r := l.links.record(id)
+		if len(changes) > 0 || len(names) > 1 || l.isCaptured(id) {
 			r.Formers = sortIDs(names)
 			l.links.put(r)
 		}

@@ -29,7 +29,7 @@ const ProbeName = ".probe"
 func Prefix(connector string) string {
 	var b strings.Builder
 	for i, c := range []byte(connector) {
-		if 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '-' || c == '_' || c == '.' && i > 0 {
+		if ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9') || c == '-' || c == '_' || (c == '.' && i > 0) {
 			b.WriteByte(c)
 		} else {
 			fmt.Fprintf(&b, "~%02X", c)

@@ -63,7 +63,7 @@ func parseReference(r kafka.ScannedRecord) (n objectName, ok bool, err error) {
 	for _, h := range r.Headers {
 		backed := string(h.Name) == largevalue.BackedHeader && string(h.Value) != "\x00"
 		// bakdata's serializer names its own objects <topic>/values/<id>.
-		if string(h.Name) == largevalue.ReferenceHeader || backed && !bytes.Contains(r.Value, []byte("/values/")) {
+		if string(h.Name) == largevalue.ReferenceHeader || (backed && !bytes.Contains(r.Value, []byte("/values/"))) {
 			return n, false, errors.New("malformed reference: the value does not end in <topic>/<day>/<sha256>")
 		}
 	}

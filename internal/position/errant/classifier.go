@@ -63,7 +63,7 @@ func (c *Classifier) Begin(id gtid.ID, text string, micros int64) {
 		return
 	}
 	now := c.registry.current.Load()
-	if c.known = now.all.Contains(g); c.known || c.source != "" && strings.HasPrefix(text, c.source) {
+	if c.known = now.all.Contains(g); c.known || (c.source != "" && strings.HasPrefix(text, c.source)) {
 		c.open, c.micros, c.tables = text, micros, c.tables[:0]
 		c.repeated = sourceOf(text) == c.server && now.read.Contains(g)
 	}

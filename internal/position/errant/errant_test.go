@@ -43,7 +43,8 @@ func TestClassifier_Statements(t *testing.T) {
 		c := r.ForSource(replica)
 		begin(&c, 1, 1)
 		c.AddStatement(schema.DDL{Database: "d", Statement: statement})
-		if c.Commit(); r.GTIDs().Empty() == harmless || (c.Blocker == "") != harmless {
+		c.Commit()
+		if r.GTIDs().Empty() == harmless || (c.Blocker == "") != harmless {
 			t.Errorf("%s: registry %q, blocker %q", statement, r.GTIDs(), c.Blocker)
 		}
 	}
@@ -74,11 +75,13 @@ func TestClassifier_ReusedGTID(t *testing.T) {
 	r.MarkRead(r.GTIDs())
 	for server, want := range map[string]bool{replica: true, primary: false} {
 		c = r.ForStream(server)
-		if begin(&c, 1, 1); c.IsRepeated() != want {
+		begin(&c, 1, 1)
+		if c.IsRepeated() != want {
 			t.Errorf("on %s, IsRepeated is not %v", server, want)
 		}
 	}
-	if write(&c, 1, "t"); r.Line() != "" {
+	write(&c, 1, "t")
+	if r.Line() != "" {
 		t.Errorf("the registry keeps %s", r.Line())
 	}
 }
@@ -104,12 +107,14 @@ func TestClassifier_Partial(t *testing.T) {
 	begin(&c, 1, 1)
 	c.MarkPartial()
 	c.Commit()
-	if write(&c, 2); r.GTIDs().String() != replica+":2" {
+	write(&c, 2)
+	if r.GTIDs().String() != replica+":2" {
 		t.Errorf("got %s", r.GTIDs())
 	}
 	begin(&c, 1, 2)
 	c.MarkPartial()
-	if c.AddTable(schema.ID{Name: "t"}); r.Line() != "" {
+	c.AddTable(schema.ID{Name: "t"})
+	if r.Line() != "" {
 		t.Errorf("after a captured row, the registry keeps %s", r.Line())
 	}
 }
@@ -142,7 +147,8 @@ func TestRegistry_LineIsOneWord(t *testing.T) {
 	const name = "copy 2\u00a02024\u300001 05"
 	r := Load("", capturing("t"))
 	c := r.ForSource(replica)
-	if write(&c, 1, name); len(strings.Fields(r.Line())) != 1 || Load(r.Line(), capturing("t")).Line() == "" || Load(r.Line(), capturing(name)).Line() != "" {
+	write(&c, 1, name)
+	if len(strings.Fields(r.Line())) != 1 || Load(r.Line(), capturing("t")).Line() == "" || Load(r.Line(), capturing(name)).Line() != "" {
 		t.Errorf("got %q", r.Line())
 	}
 }

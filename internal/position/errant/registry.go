@@ -223,7 +223,8 @@ func (r *Registry) add(id string, micros int64, tables []schema.ID, archived boo
 	if i := c.index(sourceOf(id)); i >= 0 {
 		e, others = c.entries[i], slices.Delete(others, i, i+1)
 	}
-	if e.GTIDs = union(e.GTIDs, id); micros >= e.Micros {
+	e.GTIDs = union(e.GTIDs, id)
+	if micros >= e.Micros {
 		e.Last, e.Micros = id, micros
 	}
 	e.Archived = e.Archived || archived

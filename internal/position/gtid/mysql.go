@@ -262,7 +262,7 @@ func cutInterval(in []interval, n interval) []interval {
 // isTag reports whether the field is a tag: it begins with a letter or an
 // underscore (MySQL manual, "GTID format and storage").
 func isTag(s string) bool {
-	return s != "" && (s[0] == '_' || s[0] >= 'a' && s[0] <= 'z')
+	return s != "" && (s[0] == '_' || (s[0] >= 'a' && s[0] <= 'z'))
 }
 
 func parseInterval(s string) (interval, bool) {

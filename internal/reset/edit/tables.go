@@ -74,6 +74,6 @@ func latestVersions(history []*schema.Table) []*schema.Table {
 	}
 	return slices.DeleteFunc(history, func(t *schema.Table) bool {
 		gone := t.Dropped && t.Unread == ""
-		return t.ID.IsDatabase() || t.From == "" && (gone || last[t.ID] != t)
+		return t.ID.IsDatabase() || (t.From == "" && (gone || last[t.ID] != t))
 	})
 }

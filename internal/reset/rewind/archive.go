@@ -35,7 +35,7 @@ func (p *planner) searchArchive(ctx context.Context) (Result, error) {
 		if errors.Is(failure, binlog.ErrArchiveAhead) {
 			oldest = archive.Header{Start: last, Written: p.earliest}
 		}
-		if from = oldest.Start; !ok || tried[from.String()] || from.GTIDs == nil && from.Server != p.Binlog.Server {
+		if from = oldest.Start; !ok || tried[from.String()] || (from.GTIDs == nil && from.Server != p.Binlog.Server) {
 			return Result{}, cmp.Or(failure, describeLastGap(catalog), errNothingOlder)
 		}
 		s, err := newSearch(p.Request, p.prepared)
@@ -45,7 +45,8 @@ func (p *planner) searchArchive(ctx context.Context) (Result, error) {
 		last, err = p.surveyFrom(ctx, a, oldest, s)
 		switch {
 		case err == nil:
-			if s.result.End = last; s.archived {
+			s.result.End = last
+			if s.archived {
 				s.result.Origins = originsAfter(catalog, s.result.Position)
 			}
 			return p.prove(ctx, s)

@@ -137,7 +137,7 @@ func hashEntry(t *schema.Table) (schema.Hash, error) {
 			t.Columns[i].Default.Value = ""
 		}
 		t.Indexes = slices.DeleteFunc(slices.Clone(t.Indexes), func(ix schema.Index) bool {
-			return ix.Foreign || ix.Unique && t.PrimaryKey && slices.EqualFunc(ix.Columns, t.Key, func(name string, i int) bool { return t.Column(name) == i })
+			return ix.Foreign || (ix.Unique && t.PrimaryKey && slices.EqualFunc(ix.Columns, t.Key, func(name string, i int) bool { return t.Column(name) == i }))
 		})
 	}
 	return t.Hash()

@@ -100,7 +100,7 @@ func resolveOffset(ctx context.Context, a *archive.Archive, catalog *archive.Cat
 	timeline := ""
 	for _, r := range slices.Backward(catalog.Ranges()) {
 		current := r.Last.Timeline == head.Timeline && r.Last.End.Server == at.Server
-		if r.Last.Timeline == timeline || !current && r.Last.End.GTIDs == nil {
+		if r.Last.Timeline == timeline || (!current && r.Last.End.GTIDs == nil) {
 			continue
 		}
 		p, err := findBoundary(ctx, a, r, at, at.Offset)
@@ -148,7 +148,8 @@ func findBoundary(ctx context.Context, a *archive.Archive, r archive.Range, at e
 	var before event.Position
 	after, err := binlog.SurveyChain(ctx, cursor, event.Position{File: at.File, Offset: limit}, func(g *binlog.Group) error {
 		// Debezium's offsets point just after a GTID event.
-		if anchored = true; compare(g.Txn.File, g.Txn.Pos) == 0 || compare(g.Txn.File, g.Body) == 0 {
+		anchored = true
+		if compare(g.Txn.File, g.Txn.Pos) == 0 || compare(g.Txn.File, g.Body) == 0 {
 			before = g.Before
 		}
 		return nil

@@ -142,7 +142,7 @@ func (p *proof) run(ctx context.Context) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if !s.read || !s.replayed || !p.exhausted && p.undo(i) {
+		if !s.read || !s.replayed || (!p.exhausted && p.undo(i)) {
 			continue
 		}
 		if err := p.forgetChanged(s.ddl); err != nil {
@@ -257,7 +257,7 @@ func (p *proof) isRedundant(i int, id schema.ID) bool {
 		return false
 	}
 	for _, s := range slices.Backward(p.steps[:i]) {
-		if s.rows[id] || s.ddl.Statement == d.Statement && s.ddl.Database == d.Database {
+		if s.rows[id] || (s.ddl.Statement == d.Statement && s.ddl.Database == d.Database) {
 			return true
 		}
 		if schema.Touches(s.ddl, p.flavor, id) {
@@ -289,7 +289,7 @@ func (p *proof) forgetChanged(d schema.DDL) error {
 			continue
 		}
 		// A rename or copy of an unknown table removes its target without adding an entry.
-		if t.Dropped || changed[id] == nil && (!t.IsTable() || p.tracker.Table(id) == t) {
+		if t.Dropped || (changed[id] == nil && (!t.IsTable() || p.tracker.Table(id) == t)) {
 			continue
 		}
 		p.unknown[id], p.exhausted = d, true
@@ -362,10 +362,10 @@ func (p *proof) checkArrival() error {
 func (p *proof) checkChange(s step, c schema.Change) error {
 	if c.Kind == schema.Created {
 		database := schema.ID{Database: c.ID.Database}
-		if d := p.simulated[database]; d != nil && d.Dropped || d == nil && p.capture(c.ID) {
+		if d := p.simulated[database]; (d != nil && d.Dropped) || (d == nil && p.capture(c.ID)) {
 			return p.unknownError(database)
 		}
-		if _, unknown := p.unknown[c.ID]; (unknown || s.read && !s.undone) && conditional.MatchString(s.ddl.Statement) {
+		if _, unknown := p.unknown[c.ID]; (unknown || (s.read && !s.undone)) && conditional.MatchString(s.ddl.Statement) {
 			return p.unknownError(c.ID)
 		}
 	}

@@ -154,7 +154,7 @@ func TestProof(t *testing.T) {
 				m.lines = append(m.lines, line)
 			}
 		}
-		if err := m.rewindTo(target); proven && err != nil || !proven && !errors.Is(err, source.ErrNoPlace) {
+		if err := m.rewindTo(target); (proven && err != nil) || (!proven && !errors.Is(err, source.ErrNoPlace)) {
 			t.Errorf("%s: %v", script, err)
 		} else if err != nil && strings.Contains(err.Error(), "pruned") != strings.Contains(script, "PRUNE") {
 			t.Errorf("%s: wrong cause: %v", script, err)

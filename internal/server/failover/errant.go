@@ -63,7 +63,7 @@ func settle(servers []*server.Server) settledGTIDs {
 // ClassifyErrant searches the replicas of the list for harmless errant transactions, unless the chosen
 // server has none to classify. It needs only the Config, Login and Logger of the session.
 func (s *Selector) ClassifyErrant(ctx context.Context, session Session) {
-	if s.Errant == nil || s.current != nil && s.unclassified(s.current, s.current.Logged).Empty() {
+	if s.Errant == nil || (s.current != nil && s.unclassified(s.current, s.current.Logged).Empty()) {
 		return
 	}
 	w := newWatcher(s, session)

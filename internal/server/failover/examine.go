@@ -31,7 +31,8 @@ func (x *Examiner) Examine(ctx context.Context, e source.Endpoint) error {
 	s := Selector{Errant: x.errant}
 	session := Session{Config: x.Config, Login: x.Config.Source(), Logger: zap.NewNop()}
 	s.tables.Store(&x.Tables)
-	if s.LoadErrant(x.Config, true, event.Position{}); s.Errant != x.errant {
+	s.LoadErrant(x.Config, true, event.Position{})
+	if s.Errant != x.errant {
 		x.errant = s.Errant
 		s.ClassifyErrant(ctx, session)
 	}

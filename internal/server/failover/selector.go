@@ -75,7 +75,7 @@ func (s *Selector) Choose(ctx context.Context, cfg *config.Config, login source.
 	searching := s.current == nil && state.Position.Server != ""
 	for _, e := range s.orderEndpoints(login.List) {
 		isFinal := best != nil && !searching && best.Penalty() == 0
-		if isFinal || best != nil && e == s.last {
+		if isFinal || (best != nil && e == s.last) {
 			break
 		}
 		found, err := w.probe(ctx, e, state, state)
@@ -86,7 +86,7 @@ func (s *Selector) Choose(ctx context.Context, cfg *config.Config, login source.
 		if _, reason := found.Drawback(); reason != "" {
 			s.Problems = append(s.Problems, fmt.Errorf("%s: %s", e, reason))
 		}
-		isPrevious := e == s.first || searching && found.ID == state.Position.Server
+		isPrevious := e == s.first || (searching && found.ID == state.Position.Server)
 		if isPrevious && !found.IsDetached() {
 			best = found
 			break

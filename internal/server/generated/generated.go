@@ -87,7 +87,8 @@ func parseVirtualColumns(create string) (columns []definition) {
 		switch {
 		case token[0] == '`':
 			name := strings.ReplaceAll(strings.TrimSuffix(token[1:], "`"), "``", "`")
-			if d.code += "?"; depth == 1 {
+			d.code += "?"
+			if depth == 1 {
 				d = definition{name: name}
 			} else {
 				d.inputs = append(d.inputs, name)

@@ -201,7 +201,7 @@ func (c *checker) checkFilters(ctx context.Context) error {
 // isRequested reports whether a captured name is a table, not a pattern, that a contract or an
 // include list selects.
 func (c *checker) isRequested(id schema.ID) bool {
-	return c.cfg.Filter.HasContract(id) || c.cfg.Filter.HasIncludeList() && !strings.Contains(id.String(), "%")
+	return c.cfg.Filter.HasContract(id) || (c.cfg.Filter.HasIncludeList() && !strings.Contains(id.String(), "%"))
 }
 
 // maxNames limits the number of tables that a message names.

@@ -91,7 +91,7 @@ func TestAddStandbys(t *testing.T) {
 	} {
 		c := &checker{status: &Status{}}
 		c.addStandbys(standbys)
-		if got := fmt.Sprint(c.status.Problems); !strings.HasPrefix(got, want) || want != "[]" && c.status.Problems[0].Blocking {
+		if got := fmt.Sprint(c.status.Problems); !strings.HasPrefix(got, want) || (want != "[]" && c.status.Problems[0].Blocking) {
 			t.Errorf("%+v: got %s", standbys, got)
 		}
 	}

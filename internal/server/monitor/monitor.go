@@ -203,7 +203,8 @@ type loginState struct {
 
 // recordResult resets the backoff after a success, and extends it if an attempt that was due failed.
 func (l *loginState) recordResult(err error, due bool) {
-	switch l.err = err; {
+	l.err = err
+	switch {
 	case err == nil:
 		*l = loginState{}
 	case due:
@@ -251,7 +252,7 @@ func (m *Monitor) CheckNow() {
 func (m *Monitor) updateStatus(ctx context.Context) {
 	var c *checker
 	var err error
-	for c == nil || c.interrupted && ctx.Err() == nil {
+	for c == nil || (c.interrupted && ctx.Err() == nil) {
 		c = &checker{tables: &m.tables, status: &Status{}}
 		if last := m.Status(); last != nil {
 			c.status.Purge = last.Purge
@@ -313,7 +314,8 @@ func (m *Monitor) inspectServer(ctx context.Context, c *checker) (err error) {
 	}
 	m.target = m.chooseTarget()
 	c.interrupted, err = m.limiter.runCheck(ctx, m.target, func(ctx context.Context, server *connection, err error) error {
-		if m.login.recordResult(err, due); err != nil {
+		m.login.recordResult(err, due)
+		if err != nil {
 			return err
 		}
 		return m.runChecks(ctx, c, server)
@@ -436,7 +438,8 @@ func (c *checker) readVariables(ctx context.Context) error {
 
 // addStandbys records the running connector's check of its other servers. s may be nil.
 func (c *checker) addStandbys(s *Standbys) {
-	if c.status.Standbys = s; s != nil && s.Candidates == 0 {
+	c.status.Standbys = s
+	if s != nil && s.Candidates == 0 {
 		c.addProblem("failover.no-standby", "standbys", "no other server in database.hostname could take over. %s", s.Reasons).
 			withFix("repair one of these servers before the current one fails (missing GTIDs can also be writes on the current replica)")
 	}

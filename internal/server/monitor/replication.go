@@ -177,7 +177,7 @@ func (c *checker) checkWithoutPrivilege(ctx context.Context) error {
 		}
 		replicates := c.status.ReadOnly || c.variables["gtid_slave_pos"] != ""
 		for _, row := range rows {
-			replicates = replicates || len(row) > 1 && strings.Trim(row[1].String, "0.") != ""
+			replicates = replicates || (len(row) > 1 && strings.Trim(row[1].String, "0.") != "")
 		}
 		if !replicates {
 			c.status.ReplicationChecked = true

@@ -255,7 +255,7 @@ func (p pair) testFilters() {
 		}
 		s := f.check()
 		if s.FilteredTables != len(skipped) || len(s.Problems) != min(1, len(skipped)) ||
-			len(skipped) > 0 && (!s.Problems[0].Blocking || !strings.Contains(s.Problems[0].Text, " to "+strings.Join(skipped, ", ")+" on ")) {
+			(len(skipped) > 0 && (!s.Problems[0].Blocking || !strings.Contains(s.Problems[0].Text, " to "+strings.Join(skipped, ", ")+" on "))) {
 			t.Errorf("%q: the replica skips %q; reported: %v", filters, skipped, s.Problems)
 		}
 	}

@@ -159,7 +159,8 @@ type cachedResult struct {
 func readOnce[T any](c *connection, key any, read func() (T, error)) (T, error) {
 	r, found := c.results[key]
 	if !found {
-		if r.value, r.err = read(); c.results == nil {
+		r.value, r.err = read()
+		if c.results == nil {
 			c.results = map[any]cachedResult{}
 		}
 		c.results[key] = r

@@ -90,7 +90,7 @@ func TestRound_SharesQueriesButNotResults(t *testing.T) {
 		checkTogether(all)
 		for i, f := range all {
 			s, want := f.monitor.Status(), []string{"[]", "[]", "[the server no longer has", "[cannot check"}[i%4]
-			if !strings.HasPrefix(fmt.Sprint(s.Problems), want) || want == "[]" && s.Purge.file != f.pos.File {
+			if !strings.HasPrefix(fmt.Sprint(s.Problems), want) || (want == "[]" && s.Purge.file != f.pos.File) {
 				t.Errorf("connector %d: got problems %v and purge %+v, want %s", i, s.Problems, s.Purge, want)
 			}
 		}
@@ -128,10 +128,12 @@ func TestTarget_DiffersByLogin(t *testing.T) {
 		"server":     func(t *target) { t.serverID = "2" },
 	} {
 		var a, b target
-		if change(&a); a.equal(b) {
+		change(&a)
+		if a.equal(b) {
 			t.Errorf("%s: different targets share a round", name)
 		}
-		if change(&b); !a.equal(b) {
+		change(&b)
+		if !a.equal(b) {
 			t.Errorf("%s: equal targets do not share a round", name)
 		}
 	}

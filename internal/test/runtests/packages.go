@@ -82,7 +82,7 @@ func startsGoroutines(file *ast.File) bool {
 			return true
 		case *ast.SelectorExpr:
 			pkg, _ := node.X.(*ast.Ident)
-			if slices.Contains(functions, node.Sel.Name) || pkg != nil && slices.Contains(servers, pkg.Name) {
+			if slices.Contains(functions, node.Sel.Name) || (pkg != nil && slices.Contains(servers, pkg.Name)) {
 				return true
 			}
 		}

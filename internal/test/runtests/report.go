@@ -87,7 +87,7 @@ func (o options) checkComplete(jobs []job, r *results) error {
 	missing := map[string][]string{} // test names by reason
 	add := func(id testID, reason string) { missing[reason] = append(missing[reason], id.String()) }
 	for _, id := range r.started {
-		if r.outcomes[id] == unavailable || r.outcomes[id] == deferred && o.usesIntegrations() {
+		if r.outcomes[id] == unavailable || (r.outcomes[id] == deferred && o.usesIntegrations()) {
 			add(id, skipMessage(r.output[id]))
 		}
 	}

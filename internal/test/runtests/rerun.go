@@ -61,7 +61,8 @@ func (r runner) rerunTest(ctx context.Context, j job, f *failure) error {
 	if res == nil {
 		return err
 	}
-	if printFailures(r.out, res); err != nil {
+	printFailures(r.out, res)
+	if err != nil {
 		return err
 	}
 	for _, name := range f.failed {

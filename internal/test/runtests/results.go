@@ -77,7 +77,8 @@ func (r *results) readFile(path string) error {
 }
 
 func (r *results) add(e event) {
-	switch id := (testID{e.Package, e.Test}); e.Action {
+	id := (testID{e.Package, e.Test})
+	switch e.Action {
 	case "start", "run":
 		if _, ok := r.outcomes[id]; !ok {
 			r.started = append(r.started, id)

@@ -67,7 +67,8 @@ func TestRunTier_EachTestRunsOnce(t *testing.T) {
 				got = append(got, id.name+" "+outcome)
 			}
 		}
-		if slices.Sort(got); !slices.Equal(got, want) {
+		slices.Sort(got)
+		if !slices.Equal(got, want) {
 			t.Errorf("%s: -want +got:\n%s", name, cmp.Diff(want, got))
 		}
 	}

@@ -78,7 +78,8 @@ func fourByteRuns(chars map[string]rune) (list []uint16) {
 		if r != next {
 			list = append(list, uint16(n), uint16(r))
 		}
-		if next = r; r != 0 {
+		next = r
+		if r != 0 {
 			next++
 		}
 	}

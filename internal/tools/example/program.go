@@ -32,7 +32,8 @@ func (p *program) whileStopped(ctx context.Context, f func() error) error {
 	stopping, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	err := p.process.Stop(stopping)
-	if p.process = nil; err == nil {
+	p.process = nil
+	if err == nil {
 		err = f()
 	}
 	return errors.Join(err, p.start(ctx))

@@ -21,7 +21,8 @@ func (r *run) Repair(ctx context.Context, request repair.Request) (response repa
 	case r.cfg.Marks.Omitted(r.output) > r.omitted:
 		return response, fmt.Errorf("%w: an operator has cancelled a snapshot or dismissed a mark since the topic was compared", repair.ErrRejected)
 	}
-	if keys := int64(len(request.Keys)); request.LimitedDeletes || request.LimitedWrites {
+	keys := int64(len(request.Keys))
+	if request.LimitedDeletes || request.LimitedWrites {
 		c := charge{time: time.Now(), deletes: request.LimitedDeletes}
 		r.update(r.output, func(rec *record) { c.take(rec, keys) })
 		defer func() {

@@ -10,7 +10,8 @@ import (
 func TestUsage_CoversADay(t *testing.T) {
 	for age, want := range map[time.Duration]int64{24*time.Hour - time.Second: 60, 25 * time.Hour: 0} {
 		var u usage
-		if u.add(60, epoch.Add(-age)); u.sum(epoch) != want {
+		u.add(60, epoch.Add(-age))
+		if u.sum(epoch) != want {
 			t.Errorf("after %s: got %d, want %d", age, u.sum(epoch), want)
 		}
 	}

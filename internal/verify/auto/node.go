@@ -82,7 +82,7 @@ func (n *Node) changeQueue(change func()) {
 	defer n.mu.Unlock()
 	change()
 	n.waiting = slices.DeleteFunc(n.waiting, func(t *ticket) bool {
-		if len(n.running) == maxRuns || t.background && slices.ContainsFunc(n.running, func(t *ticket) bool { return t.background }) {
+		if len(n.running) == maxRuns || (t.background && slices.ContainsFunc(n.running, func(t *ticket) bool { return t.background })) {
 			return false
 		}
 		n.running = append(n.running, t)

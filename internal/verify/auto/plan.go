@@ -68,7 +68,7 @@ func isDamage(m mark.Mark) bool { return m.Reason.IsDamage() }
 // isHandled reports whether no run with the given identity can clear m.
 func (r *record) isHandled(m mark.Mark, identity string) bool {
 	h := r.Handled
-	return m.Unverifiable != "" || h.Identity == identity && (m.Serial <= h.Through || m.Serial == h.Own)
+	return m.Unverifiable != "" || (h.Identity == identity && (m.Serial <= h.Through || m.Serial == h.Own))
 }
 
 // listUnhandled returns the marks that a run with the given identity could clear.
@@ -221,7 +221,7 @@ func latest(a, b time.Time) time.Time {
 
 // earliest ignores a zero time.
 func earliest(a, b time.Time) time.Time {
-	if b.IsZero() || !a.IsZero() && a.Before(b) {
+	if b.IsZero() || (!a.IsZero() && a.Before(b)) {
 		return a
 	}
 	return b

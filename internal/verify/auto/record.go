@@ -55,7 +55,7 @@ type record struct {
 
 // coversAll returns [decide.Request.All] for the next run. An approval does not widen the plan that waited.
 func (r *record) coversAll() bool {
-	return r.Request.Repair && r.Approval == nil || r.All && (r.Wait != nil || r.Approval != nil)
+	return (r.Request.Repair && r.Approval == nil) || (r.All && (r.Wait != nil || r.Approval != nil))
 }
 
 // request is an operator's request for a run.

@@ -24,7 +24,7 @@ func (s *Scheduler) Request(ctx context.Context, r status.VerifyRequest) (status
 	outputs := slices.DeleteFunc(s.listOutputs(), func(o mark.Output) bool {
 		table := o.Table.String()
 		captured[table] = true
-		return len(r.Tables) > 0 && !slices.Contains(r.Tables, table) || r.Marked && !s.isMarked(o)
+		return (len(r.Tables) > 0 && !slices.Contains(r.Tables, table)) || (r.Marked && !s.isMarked(o))
 	})
 	if i := slices.IndexFunc(r.Tables, func(table string) bool { return !captured[table] }); i >= 0 {
 		return status.QueueResponse{}, fmt.Errorf("%w: table %.200q does not exist or is not captured; names have the form database.table", repair.ErrRejected, r.Tables[i])

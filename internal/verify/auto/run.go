@@ -64,7 +64,7 @@ type run struct {
 // execute calls verifyOutput, and stores the outcome unless ctx has ended.
 func (s *Scheduler) execute(ctx context.Context, j job, verifyOutput func(context.Context, *run) error) {
 	r := &run{Scheduler: s, job: j, started: time.Now(), before: s.load(j.output), marks: s.cfg.Marks.MarksOf(j.output), omitted: s.cfg.Marks.Omitted(j.output)}
-	r.repairs = (s.cfg.Policy.Auto || r.before.Wait != nil) && !r.before.isHalted() || r.before.Request.Repair
+	r.repairs = ((s.cfg.Policy.Auto || r.before.Wait != nil) && !r.before.isHalted()) || r.before.Request.Repair
 	log := s.cfg.Logger.With(zap.Stringer("output", j.output))
 	r.showProgress(verify.Progress{Step: verify.Waiting})
 	defer s.progress.Store(nil)
@@ -139,13 +139,15 @@ func (r *run) hasLaterRequest(rec *record) bool {
 }
 
 func (r *run) recordFailure(rec *record, text string, stalled bool) {
-	if rec.Error = status.Shorten(text, maxErrorBytes); stalled {
+	rec.Error = status.Shorten(text, maxErrorBytes)
+	if stalled {
 		rec.Stalls++
 	}
 	if rec.isHalted() {
 		rec.Error += "; automatic repair of this topic resumes after you repair it with cdcd verify or on the status page"
 	}
-	if rec.backOff(r.started, time.Now().UTC()); rec.Attempts >= maxAttempts || rec.isHalted() {
+	rec.backOff(r.started, time.Now().UTC())
+	if rec.Attempts >= maxAttempts || rec.isHalted() {
 		r.endRequest(rec)
 	}
 }
@@ -157,7 +159,8 @@ func (r *run) recordResult(rec *record, through mark.Serial) {
 		if (r.wait != nil || r.confirmed || r.report.Results[0].NeedsNoRepair()) && !r.hasLaterRequest(rec) { // that request may be an approval
 			rec.Wait, rec.Exempt, rec.All = r.wait, r.exempt, r.wait != nil && r.before.coversAll()
 		}
-		if rec.Checked = (time.Time{}); rec.Wait != nil {
+		rec.Checked = (time.Time{})
+		if rec.Wait != nil {
 			rec.Checked = r.started.UTC()
 		}
 		if r.wait != nil { // the wait has its own remedy
@@ -169,7 +172,8 @@ func (r *run) recordResult(rec *record, through mark.Serial) {
 		return
 	}
 	rec.Attempts, rec.Retry = 0, time.Time{}
-	if r.endRequest(rec); !r.repairs {
+	r.endRequest(rec)
+	if !r.repairs {
 		return
 	}
 	marks := r.cfg.Marks.MarksOf(r.output)
@@ -194,7 +198,8 @@ func (r *run) confirm(_ context.Context, report *verify.Report) (bool, error) {
 			Reason: d.Reason, Deletes: d.Plan.Deletes, Writes: d.Plan.Adds + d.Plan.Overwrites, Adds: d.Plan.Adds, Absent: d.Plan.Absent,
 			LiveKeys: result.LiveKeys(), Through: r.unproven,
 		}
-		if r.wait.Since = time.Now().UTC(); r.before.Wait != nil {
+		r.wait.Since = time.Now().UTC()
+		if r.before.Wait != nil {
 			r.wait.Since = earliest(r.wait.Since, r.before.Wait.Since)
 		}
 	}

@@ -153,7 +153,8 @@ func (s *Scheduler) serveSession(ctx context.Context, a *attachment) {
 	surveyor := &surveyor{Scheduler: s}
 	var active activeRun
 	defer func() {
-		if cancel(nil); active.done != nil {
+		cancel(nil)
+		if active.done != nil {
 			<-active.done
 		}
 		tools.close()

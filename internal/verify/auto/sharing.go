@@ -70,7 +70,8 @@ func (s *Scheduler) noteWriter(topic string, sole mark.Output, now time.Time) {
 	if known && w.Output == sole {
 		return
 	}
-	if w.Output = sole; known || sole.IsAll() {
+	w.Output = sole
+	if known || sole.IsAll() {
 		w.Since = now.UTC()
 	}
 	note.TopicWriter.Of(topic).Set(s.cfg.Marks, w)

@@ -16,16 +16,19 @@ import (
 func summarize(connector string, outputs []status.Verification) (s status.VerificationSummary) {
 	var waiting, failing string
 	for _, v := range outputs {
-		if s.Last = latest(s.Last, v.Time); v.Queued {
+		s.Last = latest(s.Last, v.Time)
+		if v.Queued {
 			s.Queued++
 		}
 		if v.Wait != nil {
-			if s.Waiting++; waiting == "" {
+			s.Waiting++
+			if waiting == "" {
 				waiting = "the repair of " + v.Output.String() + " needs approval, because " + v.Wait.Reason + "; it would " + humanize.Plan(v.Wait.Counts()) + "; run cdcd marks approve " + message.ShellWord(connector)
 			}
 		}
 		if v.Error != "" {
-			if s.Failing++; failing == "" {
+			s.Failing++
+			if failing == "" {
 				failing = "cannot verify " + v.Output.String() + ": " + v.Error
 			}
 		}
@@ -43,7 +46,8 @@ func (s *Scheduler) Summary() *status.VerificationSummary {
 	var summary status.VerificationSummary
 	running := s.progress.Load()
 	if v := s.surveyed.Load(); v != nil {
-		if summary = v.summary; !v.scheduled.IsZero() {
+		summary = v.summary
+		if !v.scheduled.IsZero() {
 			summary.OverdueSeconds = max(0, time.Since(v.scheduled).Seconds())
 		}
 		summary.Repairing = s.attached.Load() != nil && !v.repairs.IsZero() && !v.needsOperator && (running != nil || time.Since(v.repairs) < maxIdle)

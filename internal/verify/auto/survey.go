@@ -53,7 +53,7 @@ type surveyor struct {
 // refresh returns a survey. If outdated is true, it lacks some changes, and a later call includes them.
 func (s *surveyor) refresh(now time.Time) (_ *survey, outdated bool) {
 	changes, age := s.cfg.Marks.Changes(), now.Sub(s.began)
-	if s.last != nil && (s.changes == changes && age < surveyInterval || age < surveyCost*s.took) {
+	if s.last != nil && ((s.changes == changes && age < surveyInterval) || age < surveyCost*s.took) {
 		return s.last, s.changes != changes
 	}
 	s.noteSharing(now)
@@ -129,7 +129,8 @@ func (s *surveyor) observe(o mark.Output, since, now time.Time) situation {
 		}
 	}
 	if s.last == nil { // frequent restarts must not postpone a run forever
-		if at.known = since; !at.marked.IsZero() {
+		at.known = since
+		if !at.marked.IsZero() {
 			at.marked = now.Add(quietPeriod - maxDelay)
 		}
 	}
@@ -196,7 +197,7 @@ func (s *Scheduler) chooseJob(ctx context.Context, v *survey) (best job) {
 	now := time.Now()
 	for _, p := range v.plans {
 		j := job{p.status.Output, p.trigger(now)}
-		if j.trigger == none || j.trigger < best.trigger || j.trigger == best.trigger && !p.due[j.trigger].Before(bestDue) {
+		if j.trigger == none || j.trigger < best.trigger || (j.trigger == best.trigger && !p.due[j.trigger].Before(bestDue)) {
 			continue
 		}
 		if stream == nil {

@@ -68,7 +68,8 @@ func (b *toolbox) closeIfIdle() {
 // verify sets the report of a run. After an error or a panic, the next run gets new tools and credentials.
 func (b *toolbox) verify(ctx context.Context, r *run) (err error) {
 	t := b.tools
-	if b.tools = nil; t == nil {
+	b.tools = nil
+	if t == nil {
 		if t, err = b.open(ctx); err != nil {
 			return err
 		}

@@ -165,7 +165,7 @@ func mayBeNull(c *cell) bool {
 // becomes NOT NULL. A TIMESTAMP gets the current time.
 func mayReplaceNull(c *cell) bool {
 	n := quantity(c.value, c.field.schema)
-	return n != nil && n.Sign() == 0 || len(c.value.Bytes) == 0 || mayBeNull(c) || strings.HasSuffix(c.field.schema.Name, ".ZonedTimestamp")
+	return (n != nil && n.Sign() == 0) || len(c.value.Bytes) == 0 || mayBeNull(c) || strings.HasSuffix(c.field.schema.Name, ".ZonedTimestamp")
 }
 
 func haveOtherKinds(a, b *cell) bool {

@@ -153,7 +153,7 @@ func (c *Comparer) mayBeInitialValue(readings []Expected, want *cell, n int) boo
 			return false
 		}
 		// A mask applies to Null, but not to an implicit default.
-		return ok && v.Equal(&f.source.Null) || mayBeNull(stored) || mayBeNullAsZero(stored) || !column.Nullable && mayReplaceNull(stored)
+		return (ok && v.Equal(&f.source.Null)) || mayBeNull(stored) || mayBeNullAsZero(stored) || (!column.Nullable && mayReplaceNull(stored))
 	})
 }
 

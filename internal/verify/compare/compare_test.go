@@ -50,7 +50,8 @@ func TestCompare_Modify(t *testing.T) {
 				f.wantResult(withOther, before, 1, c.converted, 2)
 				f.wantResult("different v", before, 1, c.unrelated, 1)
 				f.wantResult("different v", f.write("t", event.Create, 1, c.unrelated, 1)[0], 1, c.converted, 1)
-				if f.history = nil; converter != "" && !c.needsHistory {
+				f.history = nil
+				if converter != "" && !c.needsHistory {
 					f.wantResult(want, before, 1, c.converted, 1)
 				}
 			})
@@ -131,7 +132,8 @@ func TestCompare_UnrelatedAlter(t *testing.T) {
 			f := newFixture(t, c.converter, "CREATE TABLE t (id INT PRIMARY KEY, v "+c.column+")")
 			f.alter(c.before)
 			r := f.write("t", event.Create, 1, c.record, nil)[0]
-			if f.alter(c.after); c.unrecorded {
+			f.alter(c.after)
+			if c.unrecorded {
 				f.history = nil
 			}
 			f.wantResult(c.want, r, c.row...)
@@ -203,7 +205,7 @@ func TestKey_AfterAlter(t *testing.T) {
 		c := f.comparer()
 		old, current := f.digest(c, r), f.digest(c, f.write("t", event.Create, "ab", 1, 1)[0])
 		_, mapped := c.KeyValues(t.Context(), r)
-		if key := c.RecordKey(t.Context(), r); mapped != (want != "") || mapped != (old.Key == current.Key) || mapped && key != want || old.Encoding == current.Encoding {
+		if key := c.RecordKey(t.Context(), r); mapped != (want != "") || mapped != (old.Key == current.Key) || (mapped && key != want) || old.Encoding == current.Encoding {
 			t.Errorf("%s: key %s has digests %v and %v; mapped is %v", change, key, old, current, mapped)
 		}
 	}

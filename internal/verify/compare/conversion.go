@@ -23,10 +23,10 @@ func isConverted(old decode.Value, oldSchema *shape.Schema, current decode.Value
 		return false, false
 	}
 	if isText(old) && isText(current) && !isTime && to.Type != schema.TypeDecimal {
-		if bytes.Equal(old.Bytes, current.Bytes) || !lossless && isResized(old, current, to) {
+		if bytes.Equal(old.Bytes, current.Bytes) || (!lossless && isResized(old, current, to)) {
 			return true, true
 		}
-		return false, lossless || to.Type != schema.TypeSet && to.Type != schema.TypeJSON
+		return false, lossless || (to.Type != schema.TypeSet && to.Type != schema.TypeJSON)
 	}
 	a, b := quantity(old, oldSchema), quantity(current, s)
 	switch {
@@ -40,7 +40,7 @@ func isConverted(old decode.Value, oldSchema *shape.Schema, current decode.Value
 		}
 	}
 	distance := a.Abs(a.Sub(a, b))
-	if distance.Sign() == 0 || !lossless && distance.Cmp(resolution(to, current)) < 0 {
+	if distance.Sign() == 0 || (!lossless && distance.Cmp(resolution(to, current)) < 0) {
 		return true, true
 	}
 	// A conversion between TIMESTAMP and another type depends on the session's time zone.
@@ -54,7 +54,7 @@ func isResized(old, current decode.Value, to *schema.Column) bool {
 	if current.Kind == decode.String {
 		length = utf8.RuneCount(current.Bytes)
 	}
-	return bytes.Equal(bytes.TrimRight(old.Bytes, padding), bytes.TrimRight(current.Bytes, padding)) || isPrefix(current, old) && length >= to.Length
+	return bytes.Equal(bytes.TrimRight(old.Bytes, padding), bytes.TrimRight(current.Bytes, padding)) || (isPrefix(current, old) && length >= to.Length)
 }
 
 // resolution returns the step to which a column rounds a value like v.
@@ -117,7 +117,7 @@ func isSameQuantity(v, w decode.Value, s *shape.Schema) bool {
 	}
 	x, _ := a.Float32()
 	y, _ := b.Float32()
-	return a.Cmp(b) == 0 || s.Kind == shape.Float32 && x == y
+	return a.Cmp(b) == 0 || (s.Kind == shape.Float32 && x == y)
 }
 
 func isText(v decode.Value) bool { return v.Kind == decode.String || v.Kind == decode.Bytes }

@@ -128,7 +128,8 @@ func (c *Comparer) Rows(ctx context.Context, r *event.Rows, visit func(row int, 
 // resetBatch also releases the memory of large rows.
 func resetBatch(b *format.Batch) {
 	const maxRetained = 8 << 20
-	if b.Reset(); cap(b.Data) > maxRetained {
+	b.Reset()
+	if cap(b.Data) > maxRetained {
 		*b = format.Batch{}
 	}
 }
@@ -212,7 +213,7 @@ func (c *Comparer) readRecord(ctx context.Context, r *topic.Record) (Kind, error
 		return Keyless, err
 	}
 	o, key, value := c.output, c.topicKey, c.topicValue
-	if !key.isNull && (key.unmatched != 0 || o.shared && len(key.selection.markers) > 0 && key.matched == 0) {
+	if !key.isNull && (key.unmatched != 0 || (o.shared && len(key.selection.markers) > 0 && key.matched == 0)) {
 		return Foreign, nil
 	}
 	err := value.read(ctx, r.Value, c.headers)
@@ -245,5 +246,5 @@ func (c *Comparer) readRecord(ctx context.Context, r *topic.Record) (Kind, error
 // the operation.
 func (c *Comparer) isTruncate(ctx context.Context, r *topic.Record) bool {
 	op := c.operation
-	return op != nil && op.read(ctx, r.Value, c.headers) == nil && (op.matched&truncated != 0 || op.unmatched&truncated == 0 && c.topicValue.isNull)
+	return op != nil && op.read(ctx, r.Value, c.headers) == nil && (op.matched&truncated != 0 || (op.unmatched&truncated == 0 && c.topicValue.isNull))
 }

@@ -71,7 +71,8 @@ func newFixture(tb testing.TB, properties string, statements ...string) *fixture
 	for _, property := range strings.FieldsFunc(strings.ReplaceAll(properties, "URL", server.URL), func(r rune) bool { return r == ';' }) {
 		name, value, _ := strings.Cut(property, "=")
 		if step, option, ok := strings.Cut(name, ":"); ok {
-			if name = "transforms." + step + "." + option; option == "type" {
+			name = "transforms." + step + "." + option
+			if option == "type" {
 				props["transforms"] = strings.TrimPrefix(props["transforms"]+","+step, ",")
 			}
 		}
@@ -245,7 +246,7 @@ func (f *fixture) wantResult(want string, r *topic.Record, values ...any) {
 	if got := strings.Join(words, " "); got != want {
 		f.Errorf("got %q, want %q: %+v", got, want, result)
 	}
-	if record := f.digest(c, r); record.Key != row.Key || record.Value == row.Value && want != "equal" {
+	if record := f.digest(c, r); record.Key != row.Key || (record.Value == row.Value && want != "equal") {
 		f.Errorf("the record has digest %v, and the row %v", record, row)
 	}
 }

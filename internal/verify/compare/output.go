@@ -154,7 +154,8 @@ func analyze(kind *Output, t *schema.Table, past lineage) *Output {
 	o := new(*kind)
 	o.Table, o.lineage = t, past
 	s, err := o.describe(t)
-	if o.current = s; len(s.topics) == 1 {
+	o.current = s
+	if len(s.topics) == 1 {
 		o.Topic = s.topics[0]
 	}
 	switch {

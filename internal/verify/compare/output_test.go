@@ -72,11 +72,11 @@ func TestOutputs_Limits(t *testing.T) {
 				"Refusal": {o.Refusal, c.refusal}, "RepairRefusal": {o.RepairRefusal, c.repair},
 				"MissingUnknown": {o.MissingUnknown, c.missing}, "ExtraUnknown": {o.ExtraUnknown, c.extra},
 			} {
-				if got, want := pair[0], pair[1]; !strings.Contains(got, want) || want == "" && got != "" {
+				if got, want := pair[0], pair[1]; !strings.Contains(got, want) || (want == "" && got != "") {
 					t.Errorf("%s is %q, want %q", field, got, want)
 				}
 			}
-			if o.Eventful != c.eventful || o.Refusal == "" && o.Filtered != c.filtered {
+			if o.Eventful != c.eventful || (o.Refusal == "" && o.Filtered != c.filtered) {
 				t.Errorf("Eventful is %v, and Filtered is %v", o.Eventful, o.Filtered)
 			}
 		})

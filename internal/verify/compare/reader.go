@@ -51,7 +51,7 @@ type cell struct {
 
 // isNull reports whether a consumer cannot distinguish the cell from an absent field.
 func (c *cell) isNull() bool {
-	return c.value.Kind == decode.Null || c.field != nil && c.written.WritesNullAsZero() && mayBeNullAsZero(c)
+	return c.value.Kind == decode.Null || (c.field != nil && c.written.WritesNullAsZero() && mayBeNullAsZero(c))
 }
 
 func newReader(c *decode.Converter, origin decode.Origin, s *selection) *reader {
@@ -150,7 +150,8 @@ func (r *reader) readMarker(f *decode.Field) {
 func (r *reader) normalize(c *cell) decode.Value {
 	switch v := c.value; {
 	case v.Kind == decode.Boolean && (c.field == nil || c.field.mayBeBool || !c.field.encoding.isSchemaless()):
-		if r.normalized = append(r.normalized[:0], '0'); v.Bytes[0] == 't' {
+		r.normalized = append(r.normalized[:0], '0')
+		if v.Bytes[0] == 't' {
 			r.normalized[0] = '1'
 		}
 		return decode.Value{Kind: decode.Number, Bytes: r.normalized}

@@ -141,14 +141,14 @@ func (s *selection) hasFields(t *tracer, n *shape.Node, anyImage bool) bool {
 	return !slices.ContainsFunc(s.fields, func(f *field) bool {
 		leaf := nodeAt(n, f.path)
 		in := t.trace(leaf)
-		return in.event || in.before && !anyImage || !slices.Contains(in.columns, f.column) || leaf.Schema.Kind != f.schema.Kind
+		return in.event || (in.before && !anyImage) || !slices.Contains(in.columns, f.column) || leaf.Schema.Kind != f.schema.Kind
 	})
 }
 
 // lacksRow reports whether the value n has null in place of the row.
 func (s *selection) lacksRow(n *shape.Node) bool {
 	row := nodeAt(n, s.structs[0])
-	return n == nil || row != nil && row.IsNull()
+	return n == nil || (row != nil && row.IsNull())
 }
 
 // markOperation adds a marker for a constant that distinguishes the value n from all others. It

@@ -122,7 +122,7 @@ func (o *Output) describeChangeTopic(s *structure) error {
 	for _, f := range slices.Concat(s.key.fields, s.value.fields) {
 		c := &s.table.Columns[f.column]
 		f.isJSON = c.Type == schema.TypeJSON && o.cfg.Format.Connector == "mysql"
-		f.mayBeBool = !o.cfg.Format.ExactValues && (c.Type == schema.TypeBool || c.Type == schema.TypeTinyInt && c.Length == 1)
+		f.mayBeBool = !o.cfg.Format.ExactValues && (c.Type == schema.TypeBool || (c.Type == schema.TypeTinyInt && c.Length == 1))
 	}
 	s.markOperations(t, changes, o.hasOverride())
 	s.markTable(insert.Value, templates[0].Value.Field("source"), o.lineage.formerNames)
@@ -134,7 +134,8 @@ func (s *structure) findTopic(upserts []change) error {
 	routedByValue := false
 	for _, k := range upserts {
 		for _, b := range k.Branches {
-			if routedByValue = routedByValue || b.RowTopic; !b.RowTopic && !slices.Contains(s.topics, b.Topic) {
+			routedByValue = routedByValue || b.RowTopic
+			if !b.RowTopic && !slices.Contains(s.topics, b.Topic) {
 				s.topics = append(s.topics, b.Topic)
 			}
 		}
@@ -183,7 +184,7 @@ func identifiesRow(t *schema.Table, preserves func(column int) bool) bool {
 	isCovered := func(ix schema.Index) bool {
 		return ix.Unique && !ix.Expression && !slices.ContainsFunc(ix.Columns, func(name string) bool { return isMissing(t.Column(name)) })
 	}
-	return len(t.Key) > 0 && !slices.ContainsFunc(t.Key, isMissing) || slices.ContainsFunc(t.Indexes, isCovered)
+	return (len(t.Key) > 0 && !slices.ContainsFunc(t.Key, isMissing)) || slices.ContainsFunc(t.Indexes, isCovered)
 }
 
 // checkUpsert returns an error unless k publishes a row in the same way as an insert does, if at all.
@@ -202,7 +203,7 @@ func (s *structure) checkUpsert(t *tracer, k, insert change) error {
 		if in := t.trace(b.Partition); !in.onlyRow() || !s.readsOnlyKey(in) {
 			return errors.New("a transform chooses the partition by a value outside the key, so a row's records have no order")
 		}
-		if t.trace(b.Key).before || !s.hasKey(t, b.Key) || !b.IsTombstone() && !s.value.hasFields(t, b.Value, false) {
+		if t.trace(b.Key).before || !s.hasKey(t, b.Key) || (!b.IsTombstone() && !s.value.hasFields(t, b.Value, false)) {
 			return errors.New("the transforms produce a key or fields that depend on the change, and not only on the row")
 		}
 	}

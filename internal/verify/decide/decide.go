@@ -132,7 +132,7 @@ func refuseNewKeys(s *Situation, d *Decision) (string, Remedy) {
 	old := s.Found.Sum(SetOf(FormerKey, Keyless, Stranded, Duplicate)) + s.Unaddressable.Sum(Deletes)
 	changed := old > 0 && d.Selected != Deletes && s.hasMark(func(m mark.Mark) bool { return m.KeyChanged })
 	moved := s.Unaddressable.Sum(Deletes) > 0 && s.mayHaveMoved()
-	if changed || d.Plan.Adds > 0 && (s.Found[FormerKey] > 0 || moved || s.keepsFormerName()) {
+	if changed || (d.Plan.Adds > 0 && (s.Found[FormerKey] > 0 || moved || s.keepsFormerName())) {
 		return newKeys, Rebuild
 	}
 	return "", Inspect

@@ -234,7 +234,8 @@ func TestKeeps_NamesRemedyThatWorks(t *testing.T) {
 		s := newSituation(found, options...)
 		m := s.Marks[0]
 		reason, remedy := s.Keeps(m, s.Decide())
-		if m.Obstacle = s.Obstacle(reason, remedy); reason == "" || m.Remedy() != want {
+		m.Obstacle = s.Obstacle(reason, remedy)
+		if reason == "" || m.Remedy() != want {
 			t.Errorf("%s: got %s because of %q, want %s", name, m.Remedy(), reason, want)
 		}
 	}

@@ -108,7 +108,7 @@ func (s *Situation) hasMark(match func(mark.Mark) bool) bool {
 
 // movesKeys reports whether the cause of m can have given rows other keys.
 func (s *Situation) movesKeys(m mark.Mark) bool {
-	return m.KeyChanged || m.MayMoveKeys() && s.Topic.CascadesToKey
+	return m.KeyChanged || (m.MayMoveKeys() && s.Topic.CascadesToKey)
 }
 
 // mayHaveMoved reports whether rows may have other keys than their records.
@@ -217,7 +217,7 @@ func (s *Situation) ListReporting() (reasons []mark.Reason, keys int64) {
 // concerns returns the classes whose keys may be an effect of m's cause, although they prove no difference.
 func (s *Situation) concerns(m mark.Mark) Set {
 	set := SetOf(Unsettled)
-	doubts := isUnverified(m) || m.Reason == mark.Verify && s.hasMark(isUnverified)
+	doubts := isUnverified(m) || (m.Reason == mark.Verify && s.hasMark(isUnverified))
 	if s.explains(m).Has(Outdated) || m.Reason == mark.Source || doubts {
 		set |= SetOf(Outdated)
 	}
@@ -230,7 +230,7 @@ func (s *Situation) concerns(m mark.Mark) Set {
 	if s.mayLackRows(m) {
 		set |= Absent
 	}
-	if MayStrandKeys(m) || m.Reason == mark.Verify && s.hasMark(isAltered) {
+	if MayStrandKeys(m) || (m.Reason == mark.Verify && s.hasMark(isAltered)) {
 		set |= SetOf(Stranded)
 	}
 	if mayKeepKeys(m) {

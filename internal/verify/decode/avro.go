@@ -85,7 +85,8 @@ func (d *Decoder) readBlocks(readItem func()) {
 		}
 		for ; count > 0 && !d.done(); count-- {
 			unread := len(d.data)
-			if readItem(); len(d.data) == unread {
+			readItem()
+			if len(d.data) == unread {
 				d.fail("an Avro array has items without content")
 			}
 		}

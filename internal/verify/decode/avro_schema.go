@@ -24,7 +24,8 @@ func parseAvroSchema(texts []string, names fieldNames) (t *dataType) {
 		if json.Unmarshal([]byte(text), &schema) != nil {
 			return nil
 		}
-		if t = p.parseType(schema, ""); p.invalid {
+		t = p.parseType(schema, "")
+		if p.invalid {
 			return nil
 		}
 	}

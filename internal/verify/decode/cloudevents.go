@@ -17,7 +17,7 @@ func selectAttributes(p cloudevents.Converter, paths [][]string) *selection {
 		return sel
 	}
 	for i, path := range slices.Backward(paths) {
-		if len(path) == 1 && path[0] == "op" || len(path) == 2 && path[0] == "source" {
+		if (len(path) == 1 && path[0] == "op") || (len(path) == 2 && path[0] == "source") {
 			sel.add(cloudevents.ExtensionName(path[len(path)-1])).path = i
 		}
 	}
@@ -25,7 +25,8 @@ func selectAttributes(p cloudevents.Converter, paths [][]string) *selection {
 }
 
 func (d *Decoder) readCloudEvent(ctx context.Context, p cloudevents.Converter) {
-	if d.read(ctx, p.Events, d.data, d.event); d.done() {
+	d.read(ctx, p.Events, d.data, d.event)
+	if d.done() {
 		return
 	}
 	i := slices.IndexFunc(d.fields, isEventData)

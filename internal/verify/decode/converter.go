@@ -189,7 +189,7 @@ type registeredSchemas struct {
 func (r *registeredSchemas) lookUp(ctx context.Context, id SchemaID) ([]string, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if texts, ok := r.texts.entries[id]; ok || id.Number < 0 && !r.isGlue {
+	if texts, ok := r.texts.entries[id]; ok || (id.Number < 0 && !r.isGlue) {
 		return texts, nil
 	}
 	texts, err := r.fetch(ctx, id)

@@ -143,7 +143,7 @@ func compareRecordings(t *testing.T, got, want recording) {
 				wanted, fields = slices.DeleteFunc(wanted, differs), slices.DeleteFunc(fields, differs)
 			}
 			adjust := strings.NewReplacer("we ird", "we_ird").Replace // the Avro case sets field.name.adjustment.mode
-			if a, b := adjust(describe(fields)), adjust(describe(wanted)); a != b || side == 1 && len(fields) < len(selected) {
+			if a, b := adjust(describe(fields)), adjust(describe(wanted)); a != b || (side == 1 && len(fields) < len(selected)) {
 				t.Errorf("record %d:\n got %s\nwant %s", i, a, b)
 			}
 		}

@@ -108,7 +108,8 @@ func (d *Decoder) Decode(ctx context.Context, data []byte, headers []shape.Label
 	}
 	d.headers, d.buf, d.fields = headers, d.buf[:0], d.fields[:0]
 	d.remaining, d.depth, d.err = d.paths, 0, nil
-	if d.read(ctx, d.printer, data, d.root); d.err != nil {
+	d.read(ctx, d.printer, data, d.root)
+	if d.err != nil {
 		return nil, d.err
 	}
 	return d.fields, nil
@@ -157,7 +158,8 @@ func (d *Decoder) readID() SchemaID {
 		return SchemaID{Number: d.readNumericID()}
 	}
 	uuid, data, err := d.glue.Parse(d.data)
-	if d.data = data; err != nil {
+	d.data = data
+	if err != nil {
 		d.fail(err.Error())
 	}
 	return SchemaID{uuid.Number(), uuid}

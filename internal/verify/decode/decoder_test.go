@@ -24,7 +24,8 @@ func TestDecode_Scalars(t *testing.T) {
 			if f := fields[i]; f.Name != want.name || !f.Value.Equal(reference[i].Value) {
 				t.Errorf("got %s=%s, want %s=%s", f.Name, f.Value, want.name, reference[i].Value)
 			}
-			if wantConnect(t, fields[i].Value, want); !want.value.Null() {
+			wantConnect(t, fields[i].Value, want)
+			if !want.value.Null() {
 				wantConnect(t, roundTrip(t, c, want)[0].Value, want) // as after ExtractField
 			}
 		}

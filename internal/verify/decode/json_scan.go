@@ -17,7 +17,7 @@ const invalidJSON = "it is not valid JSON"
 // peek skips white space and returns the next byte, or 0 at the end.
 func (d *Decoder) peek() byte {
 	for ; len(d.data) > 0; d.data = d.data[1:] {
-		if c := d.data[0]; c > ' ' || c != ' ' && c != '\n' && c != '\r' && c != '\t' {
+		if c := d.data[0]; c > ' ' || (c != ' ' && c != '\n' && c != '\r' && c != '\t') {
 			return c
 		}
 	}
@@ -99,7 +99,8 @@ func (d *Decoder) readString() []byte {
 		if data[i] == '"' && len(d.buf) == start {
 			return data[:i]
 		}
-		if d.buf = append(d.buf, data[:i]...); data[i] == '"' {
+		d.buf = append(d.buf, data[:i]...)
+		if data[i] == '"' {
 			return d.buf[start:]
 		}
 		d.readEscape(data[i:])

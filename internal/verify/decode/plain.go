@@ -21,8 +21,8 @@ func (c *Converter) LosesData(s *shape.Schema) bool {
 }
 
 func losesData(s *shape.Schema) bool {
-	return s.Kind == shape.Bytes && s.Name != shape.DecimalName || s.Name == shape.TimeName || s.Name == shape.TimestampName ||
-		s.Items != nil && losesData(s.Items) || slices.ContainsFunc(s.Fields, func(f shape.Field) bool { return losesData(f.Schema) })
+	return (s.Kind == shape.Bytes && s.Name != shape.DecimalName) || s.Name == shape.TimeName || s.Name == shape.TimestampName ||
+		(s.Items != nil && losesData(s.Items)) || slices.ContainsFunc(s.Fields, func(f shape.Field) bool { return losesData(f.Schema) })
 }
 
 // OmitsNulls reports whether a null field may instead have been absent from the record's struct, which

@@ -170,7 +170,8 @@ func (d *Decoder) convertWellKnown(t *dataType, wire []wireField) Value {
 		if f.number >= uint64(len(n)) {
 			return d.fail(invalidProtobuf)
 		}
-		if n[f.number] = int64(f.bits); f.number == 1 {
+		n[f.number] = int64(f.bits)
+		if f.number == 1 {
 			unscaled = f.bytes
 		}
 	}

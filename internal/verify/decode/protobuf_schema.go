@@ -71,7 +71,8 @@ func (f protobufField) resolve(messages map[string]*dataType) bool {
 			return false
 		}
 	}
-	if *f.of = *t; f.label == "repeated" {
+	*f.of = *t
+	if f.label == "repeated" {
 		*f.of = dataType{kind: shape.Array, items: t}
 	}
 	number, err := strconv.ParseUint(f.number, 10, 29)

@@ -102,7 +102,7 @@ func (d *Decoder) parseNumber(t *dataType, text []byte) (Value, bool) {
 	scale := len(fraction)
 	if len(rest) > 0 {
 		exponent, err := strconv.ParseInt(string(rest[1:]), 10, 16)
-		if err != nil || rest[0] != 'e' && rest[0] != 'E' {
+		if err != nil || (rest[0] != 'e' && rest[0] != 'E') {
 			return Value{}, false
 		}
 		scale -= int(exponent)

@@ -30,7 +30,7 @@ func (t Type) MayBeDefault(v Value) bool {
 		return strconv.FormatBool(d) == string(v.Bytes)
 	case float64:
 		n, _ := strconv.ParseFloat(v.String(), 64)
-		return n == d || v.Kind == Float && float32(n) == float32(d)
+		return n == d || (v.Kind == Float && float32(n) == float32(d))
 	case string: // bytes and decimals have another encoding in each format
 		return v.Kind != String || d == string(v.Bytes)
 	}

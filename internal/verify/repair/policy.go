@@ -34,7 +34,7 @@ func ParseLimit(text string) (Limit, error) {
 	number, isPercentage := strings.CutSuffix(text, "%")
 	n, err := strconv.ParseInt(strings.TrimSpace(number), 10, 64)
 	switch {
-	case err != nil || n < 0 || isPercentage && n > 100:
+	case err != nil || n < 0 || (isPercentage && n > 100):
 		return Limit{}, errors.New("must be a number of keys, or a whole percentage from 0% to 100%")
 	case isPercentage && n > 0:
 		return Limit{keys: minPercentageLimit, percent: n}, nil

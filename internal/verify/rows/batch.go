@@ -76,7 +76,7 @@ func (b *Batch) hasRareValue() bool {
 
 // isRounded reports whether a plain SELECT rounds the values of a column.
 func isRounded(c *schema.Column) bool {
-	return c.Type == schema.TypeFloat || c.Type == schema.TypeReal || c.Type == schema.TypeDouble && c.Scale >= 0
+	return c.Type == schema.TypeFloat || c.Type == schema.TypeReal || (c.Type == schema.TypeDouble && c.Scale >= 0)
 }
 
 // Len returns the number of rows.

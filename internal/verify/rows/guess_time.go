@@ -84,7 +84,8 @@ func (g *guesses) addDates(c *schema.Column, v *shape.Value) {
 			g.addNumbers(kind, uint64(t.Micros()))
 		}
 	}
-	if g.addNumbers(kind, 0); kind == event.Timestamp {
+	g.addNumbers(kind, 0)
+	if kind == event.Timestamp {
 		return
 	}
 	for _, t := range []event.Civil{{Year: 2000}, {Year: 2000, Month: 2}, {Year: 2000, Month: 2, Day: 31}, {Month: 1, Day: 1}} {

@@ -52,7 +52,7 @@ func appendJSONNumber(dst, text []byte) []byte {
 		return append(dst, text...)
 	}
 	f, err := strconv.ParseFloat(string(text), 64)
-	if err != nil || f == 0 || 1e-3 <= f && f < 1e7 {
+	if err != nil || f == 0 || (1e-3 <= f && f < 1e7) {
 		return append(dst, text...)
 	}
 	var shortest [40]byte

@@ -102,7 +102,8 @@ func (t *Table) readPage(ctx context.Context, reader *snapshot.ChunkReader, afte
 		return nil, err
 	}
 	info := &t.db.info
-	if reader = reader.WithFlavor(info.Flavor); info.Flavor == event.MySQL && info.Release.AtLeast(5, 7, 22) {
+	reader = reader.WithFlavor(info.Flavor)
+	if info.Flavor == event.MySQL && info.Release.AtLeast(5, 7, 22) {
 		reader = reader.WithEmptyDocuments()
 	}
 	p := page{table: t, ordered: reader.Ordered(), visit: visit, grant: grant, limit: grant.Rows}

@@ -128,7 +128,8 @@ func TestRead_EachRowOnce(t *testing.T) {
 				}
 				return collectKeys(&keys, 0)(b)
 			})
-			if wantSequence(t, keys, c.rows); queries != c.queries {
+			wantSequence(t, keys, c.rows)
+			if queries != c.queries {
 				t.Errorf("got %d queries, want %d", queries, c.queries)
 			}
 			check(t, table.ReadKeys(t.Context(), keys, collectKeys(&again, 0)))
@@ -196,7 +197,7 @@ func TestExtraKeyCauses(t *testing.T) {
 			"(id INT PRIMARY KEY, p INT, FOREIGN KEY (p) REFERENCES t (id) ON DELETE CASCADE)": "t_ibfk_1",
 		} {
 			causes, err := f.createTable(definition).ExtraKeyCauses(f.t.Context())
-			if got := strings.Join(causes, ""); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
+			if got := strings.Join(causes, ""); err != nil || !strings.Contains(got, want) || (want == "" && got != "") {
 				f.t.Errorf("%s: got %q, %v", definition, causes, err)
 			}
 		}

@@ -154,7 +154,7 @@ func (t *Table) compareDefinition(ctx context.Context, s source.SnapshotSession)
 	}
 	found.Key = t.def.Key // the scan uses this key, even if the server lists another unique index first
 	virtual := generated.Analyze(t.def, create)
-	if t.onServer != nil && (t.reader.Ordered() && !snapshot.SameOrder(t.onServer, found) || !reflect.DeepEqual(virtual, t.virtual)) {
+	if t.onServer != nil && ((t.reader.Ordered() && !snapshot.SameOrder(t.onServer, found)) || !reflect.DeepEqual(virtual, t.virtual)) {
 		return snapshot.ErrChanged
 	}
 	if err := t.compareKeyLabels(ctx, s); err != nil {

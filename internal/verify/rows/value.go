@@ -15,7 +15,7 @@ import (
 // field, whose schema is s. The result is absent if it finds none, as for a geometry or a vector.
 func RestoreValue(c *schema.Column, s *shape.Schema, conversions []*shape.Column, decoded decode.Value) event.Value {
 	published, ok := connectValue(decoded, s)
-	if !ok || !published.Null() && !isWellFormed(c, published.Bytes) {
+	if !ok || (!published.Null() && !isWellFormed(c, published.Bytes)) {
 		return event.Value{}
 	}
 	candidates := guessValues(c, s, &published).candidates

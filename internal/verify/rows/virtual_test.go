@@ -90,7 +90,8 @@ func checkVirtualReads(t *testing.T, f *fixture, table *Table) {
 		check(t, err)
 		for after := snapshot.Key(nil); len(got) <= len(want); {
 			chunk, err := reader.WithDefinition(table.create).Chunk(t.Context(), s, after, last, 1, 1<<20)
-			if check(t, err); chunk.Read() == 0 {
+			check(t, err)
+			if chunk.Read() == 0 {
 				break
 			}
 			check(t, formatRows(&got, chunk.Rows(event.Meta{})[0].Reader))

@@ -56,7 +56,7 @@ type cursor struct {
 }
 
 func (c *cursor) less(o *cursor) bool {
-	return c.prefix < o.prefix || c.prefix == o.prefix && bytes.Compare(c.entry, o.entry) < 0
+	return c.prefix < o.prefix || (c.prefix == o.prefix && bytes.Compare(c.entry, o.entry) < 0)
 }
 
 // cursorHeap is a min-heap.

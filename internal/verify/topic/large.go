@@ -61,7 +61,7 @@ func (r *reader) visitPart(ctx context.Context) error {
 		return r.assembleParts(ctx, p)
 	case p.index < p.count-1:
 		return nil
-	case r.visited[p.id] || r.cursor.LogStartOffset() <= first && first < r.origin:
+	case r.visited[p.id] || (r.cursor.LogStartOffset() <= first && first < r.origin):
 		delete(r.visited, p.id)
 		return nil
 	}

@@ -95,7 +95,8 @@ func (f fixture) wantRead(want string, bounds ...int64) {
 func (f fixture) wantReadAt(want string, offsets ...int64) {
 	f.t.Helper()
 	var got visits
-	if check(f.t, f.ReadAt(f.t.Context(), "t", 0, offsets, got.add)); strings.Join(got, " ") != want {
+	check(f.t, f.ReadAt(f.t.Context(), "t", 0, offsets, got.add))
+	if strings.Join(got, " ") != want {
 		f.t.Errorf("ReadAt(%v): got %q, want %q", offsets, got, want)
 	}
 }
@@ -148,7 +149,8 @@ func TestRead_RetentionAndLeaderChangeDuringRead(t *testing.T) {
 		check(t, fake.MoveTopicPartition("t", 0, 1-fake.LeaderFor("t", 0)))
 		return got.add(r)
 	})
-	if check(t, r.readRange(t.Context(), 0, 3)); fmt.Sprint(got) != "[0:a 2:c]" {
+	check(t, r.readRange(t.Context(), 0, 3))
+	if fmt.Sprint(got) != "[0:a 2:c]" {
 		t.Errorf("got %v", got)
 	}
 	f.wantRead("", 0, 1)
@@ -224,7 +226,8 @@ func TestRead_MemoryIsIndependentOfCompression(t *testing.T) {
 		}
 		return nil
 	})
-	if check(t, err); equal != 240 || growth > 15<<20 {
+	check(t, err)
+	if equal != 240 || growth > 15<<20 {
 		t.Errorf("read %d of 240 records with %d more bytes in use", equal, growth)
 	}
 }

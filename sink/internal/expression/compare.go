@@ -67,7 +67,7 @@ func (f *frame) equalItems(a, b *value, equal func(f *frame, a, b *value) (bool,
 // javaEquals implements Object.equals, which requires the same class, and for a BigDecimal the same scale.
 func (f *frame) javaEquals(a, b *value) (bool, error) {
 	if a.class != b.class {
-		if a.class == classRange && b.isSequence() || b.class == classRange && a.isSequence() {
+		if (a.class == classRange && b.isSequence()) || (b.class == classRange && a.isSequence()) {
 			return false, unsupportedFor(*a, *b)
 		}
 		return false, nil
@@ -101,7 +101,7 @@ func (f *frame) equalStructs(a, b *value) (bool, error) {
 		return false, nil
 	}
 	m, n := refOf[shape.Node](a), refOf[shape.Node](b)
-	if m != nil && (m == n || n != nil && isLate(m) && isLate(n)) {
+	if m != nil && (m == n || (n != nil && isLate(m) && isLate(n))) {
 		return true, nil
 	}
 	x, y := value{class: classList}, value{class: classList}
@@ -131,10 +131,10 @@ func isLate(n *shape.Node) bool {
 // identical. Equal values are identical if Java caches or interns them, as it does small
 // integers. For other equal values, the identity is unknown and the result is an error.
 func (f *frame) identical(a, b *value) (bool, error) {
-	if equal, err := f.javaEquals(a, b); a.class != b.class || err == nil && !equal {
+	if equal, err := f.javaEquals(a, b); a.class != b.class || (err == nil && !equal) {
 		return false, nil
 	}
-	if a.class <= classBoolean || a.isIntegral() && a.num == int64(int8(a.num)) || a.class == classString && a.flag && b.flag {
+	if a.class <= classBoolean || (a.isIntegral() && a.num == int64(int8(a.num))) || (a.class == classString && a.flag && b.flag) {
 		return true, nil
 	}
 	return false, fmt.Errorf("%w; === compares identities in Groovy, so write ==", unsupportedFor(*a, *b))

@@ -66,7 +66,8 @@ func (p *parser) parseField() node {
 		if p.is("before") {
 			b.image = shape.Before
 		}
-		if p.next(); !p.accept(".") && !p.accept("?.") || p.kind != tokenName {
+		p.next()
+		if (!p.accept(".") && !p.accept("?.")) || p.kind != tokenName {
 			p.fail("expected a field; write %s.FIELD", images[0])
 		}
 	}

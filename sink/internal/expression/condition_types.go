@@ -173,7 +173,8 @@ func (c *typeChecker) checkMembership(item, container inferredType, offset int) 
 func (c *typeChecker) applyToSamples(n *operation, types []inferredType) inferredType {
 	samples := make([]value, len(types))
 	for i, t := range types {
-		if samples[i] = t.sample; t.name == typeUnknown {
+		samples[i] = t.sample
+		if t.name == typeUnknown {
 			return inferredType{name: typeUnknown}
 		}
 	}
@@ -203,7 +204,7 @@ func (c *typeChecker) applyToSamples(n *operation, types []inferredType) inferre
 // unify returns the common type of two values that are compared, or that are alternatives. It
 // converts a literal to the type of the other value.
 func (c *typeChecker) unify(a, b inferredType, offset int) inferredType {
-	if a.name == typeNull || a.literal != nil && b.name != typeNull {
+	if a.name == typeNull || (a.literal != nil && b.name != typeNull) {
 		a, b = b, a
 	}
 	example := map[string]string{

@@ -82,7 +82,7 @@ func jsNumber(v *value) float64 {
 }
 
 func isJSWhitespace(r rune) bool {
-	return r >= '\t' && r <= '\r' || r == '\uFEFF' || unicode.Is(unicode.Z, r)
+	return (r >= '\t' && r <= '\r') || r == '\uFEFF' || unicode.Is(unicode.Z, r)
 }
 
 // jsString converts a primitive to a string.
@@ -213,7 +213,7 @@ func jsProperty(f *frame, args []value) (value, error) {
 		return value{}, errNullReceiver
 	case v.class == classNullProxy:
 		return value{}, errNullProxy
-	case key.isJSNumber() && (v.isText() || v.class == classList && v.ref == nil):
+	case key.isJSNumber() && (v.isText() || (v.class == classList && v.ref == nil)):
 		return f.jsItem(v, key.toFloat())
 	case !key.isText():
 	case v.class == classStruct && fieldIndex(structSchema(v), key.bytes) >= 0:
@@ -224,7 +224,7 @@ func jsProperty(f *frame, args []value) (value, error) {
 		return f.headerProperty(args)
 	case string(key.bytes) == "length" && (v.isText() || v.isSequence()):
 		return sizeMethod(f, args[:1])
-	case v.class == classStruct || v.class == classHeaders || (v.isNumber() || v.class == classBoolean) && string(key.bytes) == "length":
+	case v.class == classStruct || v.class == classHeaders || ((v.isNumber() || v.class == classBoolean) && string(key.bytes) == "length"):
 		if !slices.Contains(inheritedProperties, string(key.bytes)) {
 			return value{class: classUndefined}, nil
 		}

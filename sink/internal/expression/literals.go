@@ -169,7 +169,7 @@ func (p *parser) startsInterpolation(at int, quote byte) bool {
 		return false
 	case interpolatedName.MatchString(rest):
 		return true
-	case quote == '"' || rest != "" && rest[0] >= 0x80:
+	case quote == '"' || (rest != "" && rest[0] >= 0x80):
 		p.failAt(at, `expected a name or { after $; write \$ for a dollar sign`)
 	}
 	return false

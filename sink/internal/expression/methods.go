@@ -103,7 +103,7 @@ var methods = []method{
 // call invokes the method on args[0]. A null receiver is an error, except for Groovy's equals()
 // and toString().
 func (m method) call(f *frame, args []value) (value, error) {
-	if args[0].isNull() && (m.languages != Groovy || m.name != "equals" && m.name != "toString") {
+	if args[0].isNull() && (m.languages != Groovy || (m.name != "equals" && m.name != "toString")) {
 		return value{}, errNullReceiver
 	}
 	if err := f.chargeWork(len(args[0].bytes)); err != nil {

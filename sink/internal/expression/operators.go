@@ -61,13 +61,13 @@ func relationTable(operator string) [4]bool {
 func (f *frame) calculateNonNumeric(operator byte, args []value) (value, error) {
 	a, b := &args[0], &args[1]
 	switch {
-	case operator == '+' && (a.isText() || b.isText() && (a.isNull() || a.isNumber())):
+	case operator == '+' && (a.isText() || (b.isText() && (a.isNull() || a.isNumber()))):
 		sum, err := interpolate(f, args)
 		if a.class != classGString || !b.isText() {
 			sum.class = classString
 		}
 		return sum, err
-	case a.isNull() || b.isNull() && a.isNumber():
+	case a.isNull() || (b.isNull() && a.isNumber()):
 		return value{}, errNullOperand
 	case operator == '+' && a.class == classList && b.class == classList:
 		if err := f.allocate((len(a.items) + len(b.items)) * valueSize); err != nil {
@@ -88,7 +88,7 @@ func (f *frame) calculateNonNumeric(operator byte, args []value) (value, error) 
 			return value{}, err
 		}
 		return stringValue(joinSurrogates(bytes.Repeat(a.bytes, int(b.num)))), nil
-	case a.isNumber() || a.class == classBoolean || a.class == classStruct || a.isText() && (operator == '/' || operator == '%'):
+	case a.isNumber() || a.class == classBoolean || a.class == classStruct || (a.isText() && (operator == '/' || operator == '%')):
 		return value{}, undefinedFor(args...)
 	}
 	return value{}, unsupportedFor(args...)
@@ -129,7 +129,7 @@ func groovyProperty(f *frame, args []value) (value, error) {
 		return intValue(v.length()), nil
 	case string(name) == "length" && v.isText():
 		return value{}, undefinedFor(*v)
-	case string(name) == "empty" && (v.isText() || v.class == classList && len(v.items) == 0):
+	case string(name) == "empty" && (v.isText() || (v.class == classList && len(v.items) == 0)):
 		return booleanValue(v.length() == 0), nil
 	case string(name) == "time" && v.class == classDate:
 		return integralValue(classLong, v.num), nil

@@ -252,7 +252,8 @@ func (p *parser) parseUnary() node {
 		return p.newOperation(start, jsNegate, p.parseNested(p.parseUnary))
 	case p.kind == tokenNumber:
 		before := p.lexer
-		if n := p.parseNumber("-"); !p.is(".", "?.", "[", "?[") {
+		n := p.parseNumber("-")
+		if !p.is(".", "?.", "[", "?[") {
 			return &literal{n}
 		}
 		p.lexer = before // backtrack: -1.abs() means -(1.abs())

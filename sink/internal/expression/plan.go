@@ -149,7 +149,7 @@ func (p *planner) operationEvaluator(n *operation, operands []planned) evaluator
 			} else if args[i], err = operands[i].evaluate(f); err != nil {
 				return v, err
 			}
-			if i == 0 && (n.safe && args[0].isNull() || n.shortCircuits && args[0].isSkipped()) {
+			if i == 0 && ((n.safe && args[0].isNull()) || (n.shortCircuits && args[0].isSkipped())) {
 				return value{class: classUndefined, flag: true}, nil
 			}
 		}

@@ -66,7 +66,7 @@ func (f *frame) read(n *shape.Node) (value, error) {
 	if n == nil {
 		return value{}, nil
 	}
-	if late, ok := n.Source.(shape.Late); n.Source == nil || ok && late.Field == 0 {
+	if late, ok := n.Source.(shape.Late); n.Source == nil || (ok && late.Field == 0) {
 		return value{class: classStruct, ref: n}, nil // never null; its fields are read on demand
 	}
 	v, known := n.Known()
@@ -311,8 +311,8 @@ func equalSchemas(a, b *shape.Schema) bool {
 		return a == b
 	}
 	return a.Kind == b.Kind && a.Optional == b.Optional && a.Name == b.Name && a.Version == b.Version &&
-		(a.Doc == b.Doc || a.Doc != nil && b.Doc != nil && *a.Doc == *b.Doc) &&
-		(a.Default == b.Default || a.Default != nil && b.Default != nil && a.Default.Equal(b.Default)) &&
+		(a.Doc == b.Doc || (a.Doc != nil && b.Doc != nil && *a.Doc == *b.Doc)) &&
+		(a.Default == b.Default || (a.Default != nil && b.Default != nil && a.Default.Equal(b.Default))) &&
 		len(a.Params) == len(b.Params) &&
 		!slices.ContainsFunc(a.Params, func(p shape.Param) bool { return !slices.Contains(b.Params, p) }) &&
 		equalSchemas(a.Keys, b.Keys) && equalSchemas(a.Items, b.Items) &&

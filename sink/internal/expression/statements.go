@@ -13,7 +13,7 @@ func (p *parser) parseStatements() node {
 		if p.kind == tokenEnd || p.is("}") {
 			return &block{statements}
 		}
-		separated := p.startsLine || p.previous > 0 && p.source[p.previous-1] == ';'
+		separated := p.startsLine || (p.previous > 0 && p.source[p.previous-1] == ';')
 		if len(statements) > 0 && !separated {
 			p.fail("unexpected or unsupported syntax")
 		}
@@ -41,7 +41,7 @@ func (p *parser) parseStatement() node {
 		result := p.parseExpression()
 		p.checkResult(result)
 		return &returnStatement{result}
-	case p.is("def", "var", "final") || p.kind == tokenName && declarationOf(p.text) != nil:
+	case p.is("def", "var", "final") || (p.kind == tokenName && declarationOf(p.text) != nil):
 		return p.parseDeclaration()
 	}
 	start := p.start

@@ -58,7 +58,7 @@ func primitiveOperator(operator string) function {
 	}
 	return func(f *frame, args []value) (value, error) {
 		a, b := &args[0], &args[1]
-		if !a.isNumber() || !b.isNumber() || !a.isFloating() && !b.isFloating() {
+		if !a.isNumber() || !b.isNumber() || (!a.isFloating() && !b.isFloating()) {
 			return apply(f, args)
 		}
 		return booleanValue(holds[min(compareFloats(a.toFloat(), b.toFloat()), 1)+1]), nil

@@ -162,8 +162,8 @@ func trim(s []byte) []byte { return bytes.TrimFunc(s, func(r rune) bool { return
 // isWhitespace implements Character.isWhitespace.
 func isWhitespace(r rune) bool {
 	const noBreakSpace, figureSpace, narrowNoBreakSpace = 0xA0, 0x2007, 0x202F
-	return r >= '\t' && r <= '\r' || r >= 0x1C && r <= 0x1F ||
-		unicode.Is(unicode.Z, r) && r != noBreakSpace && r != figureSpace && r != narrowNoBreakSpace
+	return (r >= '\t' && r <= '\r') || (r >= 0x1C && r <= 0x1F) ||
+		(unicode.Is(unicode.Z, r) && r != noBreakSpace && r != figureSpace && r != narrowNoBreakSpace)
 }
 
 // changeCase implements toUpperCase and toLowerCase for the root locale, in which ß becomes SS.

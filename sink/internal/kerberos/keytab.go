@@ -41,7 +41,7 @@ func (l *Login) readKeys(name, realm string) (keys []types.EncryptionKey, err er
 	}
 	var version uint32
 	for _, e := range table.Entries {
-		if strings.Join(e.Principal.Components, "/") != name || realm != "" && e.Principal.Realm != realm {
+		if strings.Join(e.Principal.Components, "/") != name || (realm != "" && e.Principal.Realm != realm) {
 			continue
 		}
 		if e.KVNO > version {

@@ -116,7 +116,8 @@ func (l *Login) renewTicket(ctx context.Context, host string, b *broker) {
 		return // the failure applies only to this caller
 	}
 	now := l.now()
-	if b.err, b.retryAt = err, now.Add(retryInterval); err != nil {
+	b.err, b.retryAt = err, now.Add(retryInterval)
+	if err != nil {
 		// An unresponsive KDC must not delay every connection while the ticket is valid.
 		b.renewAt = now.Add(b.expiresAt.Sub(now) / 2)
 		return

@@ -110,7 +110,8 @@ func computedEncoder(read shape.Appender, text bool) shape.Encoder {
 		if !ok {
 			return nil
 		}
-		if end := len(dst); text && !utf8.Valid(dst[start+1:]) {
+		end := len(dst)
+		if text && !utf8.Valid(dst[start+1:]) {
 			dst = java.AppendUTF8(dst, dst[start+1:end])
 			dst = dst[:start+1+copy(dst[start+1:], dst[end:])]
 		}

@@ -37,7 +37,7 @@ func (c Converter) appendValue(dst []byte, s *shape.Schema, v *shape.Value) []by
 
 // appendNull appends the schema's default, or null if there is none or KeepNulls applies.
 func (c Converter) appendNull(dst []byte, s *shape.Schema) []byte {
-	if c.KeepNulls && s.Optional || s.Default == nil {
+	if (c.KeepNulls && s.Optional) || s.Default == nil {
 		return append(dst, unionOf(s).null...)
 	}
 	return c.appendValue(dst, s, s.Default)

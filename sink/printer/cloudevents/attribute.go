@@ -20,7 +20,7 @@ func stringNode(s string) *shape.Node {
 // Source: CloudEventsConverter.adjustExtensionName.
 func ExtensionName(name string) string {
 	return "iodebezium" + strings.Map(func(r rune) rune {
-		if 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' {
+		if ('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z') || ('0' <= r && r <= '9') {
 			return r
 		}
 		return -1

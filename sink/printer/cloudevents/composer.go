@@ -61,7 +61,8 @@ func (c Converter) Envelop(topic string, value *shape.Node, header func(name str
 	}
 	result := &shape.Envelope{Value: (&shape.Schema{Kind: shape.Struct, Name: name}).Struct(e.names, e.parts)}
 	if data.late != nil {
-		if result.Complete = data.late.patchEvent; c.Apart {
+		result.Complete = data.late.patchEvent
+		if c.Apart {
 			data.late.event = result.Value.Schema
 		}
 	}
@@ -120,10 +121,12 @@ func (e *composer) sourceField(field string) *shape.Node {
 // Source: CloudEventsMaker, MySqlCloudEventsMaker, MariaDbCloudEventsMaker.
 func (e *composer) addCoreAttributes() {
 	var id, kind *shape.Node
-	if id = shape.Joined(stringNode("name:"), e.sourceField("name"), stringNode(";file:"), e.sourceField("file"), stringNode(";pos:"), e.sourceField("pos")); e.Headers.ID {
+	id = shape.Joined(stringNode("name:"), e.sourceField("name"), stringNode(";file:"), e.sourceField("file"), stringNode(";pos:"), e.sourceField("pos"))
+	if e.Headers.ID {
 		id = e.requiredHeader("id")
 	}
-	if kind = stringNode("io.debezium.connector." + e.Connector + ".DataChangeEvent"); e.Headers.Type {
+	kind = stringNode("io.debezium.connector." + e.Connector + ".DataChangeEvent")
+	if e.Headers.Type {
 		kind = e.requiredHeader("type")
 	}
 	e.addAttribute("id", e.propagateNull(id))
@@ -145,7 +148,8 @@ func (e *composer) addExtensions() {
 	}
 	for i, name := range []string{"id", "total_order", "data_collection_order"} {
 		n := stringNode("")
-		if n.Source = (shape.Constant{}); i < len(block) {
+		n.Source = (shape.Constant{})
+		if i < len(block) {
 			n = e.convertAttribute("transaction."+name, block[i])
 		}
 		e.addAttribute(ExtensionName("tx"+name), &shape.Node{Schema: n.Schema.Maybe(), Source: n.Source})

@@ -30,7 +30,8 @@ func (e *composer) buildData() eventData {
 	s := shape.Schema{Kind: shape.Struct, Name: "io.debezium.connector." + e.Connector + ".Data"}
 	if e.Headers.DataName {
 		v, known := e.requiredHeader("dataSchemaName").Known()
-		if s.Name = string(v.Bytes); !known {
+		s.Name = string(v.Bytes)
+		if !known {
 			e.setError("header dataSchemaName must be a constant, but its value depends on the row; use a fixed value, or dataSchemaName:generate in metadata.source")
 		}
 	}

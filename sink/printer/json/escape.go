@@ -19,7 +19,8 @@ func appendString(dst, s []byte) []byte {
 	dst = append(dst, '"')
 	for len(s) > 0 {
 		n := plainPrefixLen(s)
-		if dst = append(dst, s[:n]...); n == len(s) {
+		dst = append(dst, s[:n]...)
+		if n == len(s) {
 			break
 		}
 		dst, n = appendSpecial(dst, s, n)
@@ -72,7 +73,8 @@ func appendDense(dst, s []byte) []byte {
 		dst = slices.Grow(dst, len(denseBuffer{}))
 		part := s[i:min(len(s), i+denseBlockSize)]
 		read, written := escapeShort((*denseBuffer)(dst[len(dst):cap(dst)]), part)
-		if dst, i = dst[:len(dst)+written], i+read; read < len(part) {
+		dst, i = dst[:len(dst)+written], i+read
+		if read < len(part) {
 			dst, i = appendSpecial(dst, s, i)
 		}
 	}
@@ -115,7 +117,8 @@ var escapes = escapeTable()
 
 func escapeTable() (t [256]escape) {
 	for c := range t {
-		if t[c] = longEscape; c >= ' ' && c < utf8.RuneSelf {
+		t[c] = longEscape
+		if c >= ' ' && c < utf8.RuneSelf {
 			t[c] = 8 | escape(c)<<8
 		}
 	}

@@ -76,12 +76,12 @@ func (c Converter) Compile(topic string, nodes ...*shape.Node) ([]*shape.Program
 // Like Confluent's converter, it makes the Kafka record's key or value null. This case occurs
 // if a transform extracts a field of a deleted row.
 func kafkaNullIfRequired(n *shape.Node) *shape.Node {
-	if _, computed := n.Source.(shape.Computed); n.Schema.Optional || n.Schema.Default != nil || !computed && !n.IsNull() {
+	if _, computed := n.Source.(shape.Computed); n.Schema.Optional || n.Schema.Default != nil || (!computed && !n.IsNull()) {
 		return n
 	}
 	return &shape.Node{Schema: n.Schema, Source: shape.Computed(func(r *shape.Row) (shape.Value, error) {
 		v, err := n.Value(r)
-		r.Null = r.Null || err == nil && v.Null()
+		r.Null = r.Null || (err == nil && v.Null())
 		return v, err
 	})}
 }

@@ -83,7 +83,8 @@ func TestNumber(t *testing.T) {
 		"1.0E20": "1.0E+20", "1.23456789E7": "12345678.9", "18446744073709551615": "18446744073709551615",
 	} {
 		var w schemaWriter
-		if w.writeNumber([]byte(java)); string(w.text) != want {
+		w.writeNumber([]byte(java))
+		if string(w.text) != want {
 			t.Errorf("%s: got %s, want %s", java, w.text, want)
 		}
 	}

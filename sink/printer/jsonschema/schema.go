@@ -84,7 +84,7 @@ func (w *schemaWriter) writeNonNull(s *shape.Schema, index int) {
 	switch {
 	case s.Name == shape.DecimalName && w.Numeric:
 		kind = "number"
-	case s.Kind == shape.Map && s.Keys.Optional || s.Kind == shape.Map && s.Keys.Kind != shape.String:
+	case (s.Kind == shape.Map && s.Keys.Optional) || (s.Kind == shape.Map && s.Keys.Kind != shape.String):
 		kind = "array"
 	}
 	if s.Kind != shape.Boolean { // Confluent's converter writes a Boolean's type last

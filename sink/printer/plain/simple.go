@@ -92,7 +92,8 @@ func appendInner(dst []byte, s *shape.Schema, v *shape.Value, late *int) []byte 
 // appendInteger appends an integer, formatted as a date if the schema is a Date, Time or
 // Timestamp.
 func appendInteger(dst []byte, s *shape.Schema, v *shape.Value) []byte {
-	switch ms := v.Int64(); s.Name {
+	ms := v.Int64()
+	switch s.Name {
 	case shape.DateName:
 		return appendDate(dst, ms*event.MicrosPerDay)
 	case shape.TimestampName:

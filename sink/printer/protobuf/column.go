@@ -145,7 +145,7 @@ func storedEncoder(f field, r shape.StoredReading) shape.Encoder {
 	}
 	return func(dst []byte, v *event.Value) []byte {
 		switch {
-		case len(v.Bytes) > 0 || f.present && !r.Document:
+		case len(v.Bytes) > 0 || (f.present && !r.Document):
 			return write(f.appendTag(dst), v.Bytes)
 		case r.Document:
 			return nil

@@ -309,7 +309,7 @@ func FuzzSame(f *testing.F) {
 	f.Add("package a.b; message A { .a.b.A.B c = 1; message B { } } } = {")
 	f.Add("[[]]/*\"'option;")
 	f.Fuzz(func(t *testing.T, s string) {
-		if !Same(s, s) || !Same(s+"\n", "// c\n"+s) && !strings.Contains(s, "/") {
+		if !Same(s, s) || (!Same(s+"\n", "// c\n"+s) && !strings.Contains(s, "/")) {
 			t.Errorf("%q is not like itself", s)
 		}
 	})

@@ -168,7 +168,7 @@ func (c Converter) sameMessage(a, b *shape.Schema) bool {
 	}
 	return a.Kind == b.Kind && logicalTypes[a.Name] == logicalTypes[b.Name] && c.sameMessage(a.Items, b.Items) &&
 		slices.EqualFunc(a.Fields, b.Fields, func(x, y shape.Field) bool {
-			return x.Name == y.Name && (x.Schema.Optional == y.Schema.Optional || !c.Optional && !c.Wrappers) &&
+			return x.Name == y.Name && (x.Schema.Optional == y.Schema.Optional || (!c.Optional && !c.Wrappers)) &&
 				c.sameMessage(x.Schema, y.Schema)
 		})
 }

@@ -97,7 +97,7 @@ func (r *Renderer) linkChain(d status.Detail) g.Node {
 func (r *Renderer) describeLink(l status.Link, currentProblem string) g.Node {
 	description := abbreviate(l.Text, 100, hint)
 	switch {
-	case l.Text == "" || l.Health != status.Failing && l.Health != status.Warning:
+	case l.Text == "" || (l.Health != status.Failing && l.Health != status.Warning):
 		return description
 	case strings.Contains(currentProblem, l.Text):
 		return hint("See the problem above.")

@@ -87,7 +87,8 @@ func (r *RDS) startTLS(client *packetConn, greeting []byte) bool {
 		return false
 	}
 	flags := &greeting[bytes.IndexByte(greeting, 0)+15] // after the version, connection ID and salt
-	if *flags |= sslFlag; r.NoTLS.Load() {
+	*flags |= sslFlag
+	if r.NoTLS.Load() {
 		*flags &^= sslFlag
 	}
 	client.write(greeting)

@@ -36,7 +36,8 @@ func (s Secrets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		value = lookUp("SecretId", "!ResourceNotFoundException")
 		out["SecretString"] = value
 	case "ssm AmazonSSM.GetParameter":
-		if value = lookUp("Name", "!ParameterNotFound"); in["WithDecryption"] != true {
+		value = lookUp("Name", "!ParameterNotFound")
+		if in["WithDecryption"] != true {
 			value = "ciphertext"
 		}
 		out["Parameter"] = map[string]string{"Type": "SecureString", "Value": value}

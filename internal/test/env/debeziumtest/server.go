@@ -44,7 +44,8 @@ func Start(t testing.TB, config Config) *Server {
 	err := s.start(t.Context(), config, log)
 	fetch.Require(t, err)
 	t.Cleanup(func() {
-		if s.Kill(); t.Failed() {
+		s.Kill()
+		if t.Failed() {
 			t.Logf("log of Debezium Server:\n%s", log.Tail(8<<10))
 		}
 	})

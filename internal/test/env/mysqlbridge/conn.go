@@ -91,7 +91,8 @@ func (c *conn) handleCommand(p packet) {
 	case mysql.COM_QUERY:
 		statement := string(p[1:])
 		c.startQuery(statement)
-		if c.readResponse(); isReadOnly(statement) && !c.server.hasWaiters() {
+		c.readResponse()
+		if isReadOnly(statement) && !c.server.hasWaiters() {
 			return
 		}
 	case mysql.COM_PING, mysql.COM_INIT_DB, mysql.COM_REGISTER_SLAVE:
@@ -111,7 +112,8 @@ func (c *conn) handleDisconnect(cause error) {
 		c.server.check("read a command", cause)
 	}
 	hadWaiters := c.server.hasWaiters()
-	if c.endSession(); hadWaiters {
+	c.endSession()
+	if hadWaiters {
 		c.server.settle()
 	}
 }

@@ -29,7 +29,8 @@ func (c *conn) relayGreeting() {
 
 // relayLogin relays one round of the authentication.
 func (c *conn) relayLogin(request packet, sequence byte) {
-	if le := binary.LittleEndian; sequence == 1 && len(request) >= 4 { // go-mysql also requests capabilities that were not offered
+	le := binary.LittleEndian
+	if sequence == 1 && len(request) >= 4 { // go-mysql also requests capabilities that were not offered
 		le.PutUint32(request, le.Uint32(request)&^hiddenCapabilities)
 	}
 	c.send(request, sequence)

@@ -39,7 +39,8 @@ func (c *conn) startQuery(statement string) {
 func (c *conn) startMariaDBDDL(command packet) {
 	c.prepareSession("1")
 	c.clock = time.Time{} // the next statement restores the timeout
-	if c.startRequest(command); c.request != nil {
+	c.startRequest(command)
+	if c.request != nil {
 		c.request.retry = command
 	}
 }

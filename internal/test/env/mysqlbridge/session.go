@@ -36,7 +36,8 @@ func (s *Session) Query(ctx context.Context, statement string) ([][]sql.NullStri
 	}
 	if ctx.Err() == nil {
 		stop := context.AfterFunc(ctx, s.Close)
-		if r, err := execute(s.client, statement); stop() {
+		r, err := execute(s.client, statement)
+		if stop() {
 			return r.rows, err
 		}
 	}

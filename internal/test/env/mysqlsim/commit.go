@@ -29,7 +29,7 @@ func (s *Session) commit(kind eventlog.GroupKind) {
 	t := s.txn
 	t.explicit = false // a failed commit rolls back
 	// A MySQL replica logs every GTID. MariaDB omits a transaction that changes nothing.
-	if len(t.undo) > 0 || len(t.statements) > 0 || s.replaying != nil && kind == s.replaying.Kind && !s.server.dialect.MariaDB {
+	if len(t.undo) > 0 || len(t.statements) > 0 || (s.replaying != nil && kind == s.replaying.Kind && !s.server.dialect.MariaDB) {
 		s.logGroup(&eventlog.Group{Kind: kind, XID: t.xid, Statements: t.statements, Unchanged: len(t.undo) == 0})
 	}
 	s.server.endTransaction(t)

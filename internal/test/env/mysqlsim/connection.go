@@ -73,7 +73,7 @@ func (c *connection) login() error {
 	}
 	c.multiStatements = login.MultiStatements
 	err = c.acknowledge("login", func() {
-		if login.User != "root" || login.HasPassword && !login.TLS {
+		if login.User != "root" || (login.HasPassword && !login.TLS) {
 			sqlerr.Raisef(mysql.ER_ACCESS_DENIED_ERROR, "Access denied for user '%s'@'localhost'", login.User)
 		}
 		if login.Database != "" {
@@ -131,7 +131,8 @@ func (c *connection) query(text string) error {
 		var r result
 		status := mysql.SERVER_STATUS_AUTOCOMMIT
 		if err := c.run(statement.Text, func() {
-			if r = s.execute(statement); s.txn != nil {
+			r = s.execute(statement)
+			if s.txn != nil {
 				status |= mysql.SERVER_STATUS_IN_TRANS
 			}
 		}); err != nil {

@@ -211,7 +211,7 @@ func (s *Session) planDropTables(n syntax.DropTables) func() {
 
 // toleratesMissing reports whether IF EXISTS applies. A MariaDB replica adds it.
 func (s *Session) toleratesMissing(n syntax.DropTables) bool {
-	return n.IfExists || s.server.dialect.MariaDB && s.replaying != nil
+	return n.IfExists || (s.server.dialect.MariaDB && s.replaying != nil)
 }
 
 // rewriteDrop returns the text that the server logs for DROP TABLE.

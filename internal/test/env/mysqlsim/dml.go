@@ -49,8 +49,10 @@ func (t *table) newRow(columns []int, values catalog.Row) catalog.Row {
 		c := &t.Columns[i]
 		if j := slices.Index(columns, i); j >= 0 {
 			row[i] = c.Convert(values[j], t.Charset)
-		} else if row[i] = c.Default; c.NotNull && c.Default.IsNull() {
+		} else if c.NotNull && c.Default.IsNull() {
 			sqlerr.Raise(mysql.ER_NO_DEFAULT_FOR_FIELD, c.Name)
+		} else {
+			row[i] = c.Default
 		}
 	}
 	return row

@@ -41,7 +41,8 @@ func (s *Session) atomically(f func()) {
 	defer s.server.releaseLocks(func(l *metadataLock) bool { return l.owner == s && (l.duration == forStatement || !l.granted) })
 	txn, start := s.txn, s.txn.mark()
 	err := sqlerr.Catch(func() {
-		if f(); s.txn != nil && !s.txn.explicit {
+		f()
+		if s.txn != nil && !s.txn.explicit {
 			s.commitLocal()
 		}
 	})

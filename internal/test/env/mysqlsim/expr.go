@@ -72,7 +72,7 @@ func (sc scope) compileColumn(e *syntax.Expr) evaluator {
 	if i < 0 && sc.partial {
 		panic(sqlerr.Unsupported("column %s of %s", e.Name, sc.table))
 	}
-	if i < 0 || e.Qualifier != "" && e.Qualifier != sc.table {
+	if i < 0 || (e.Qualifier != "" && e.Qualifier != sc.table) {
 		sqlerr.Raise(mysql.ER_BAD_FIELD_ERROR, e.Name, "field list")
 	}
 	return func(row catalog.Row) catalog.Value { return row[i] }
@@ -108,7 +108,7 @@ func (sc scope) compileOrder(order []syntax.Order, items []syntax.Assignment) fu
 
 func resolveItem(e *syntax.Expr, items []syntax.Assignment) *syntax.Expr {
 	for i, item := range items {
-		if e.Value == catalog.Int(i+1) || e.Kind == syntax.Column && e.Qualifier == "" && strings.EqualFold(e.Name, item.Name) {
+		if e.Value == catalog.Int(i+1) || (e.Kind == syntax.Column && e.Qualifier == "" && strings.EqualFold(e.Name, item.Name)) {
 			return item.Expr
 		}
 	}

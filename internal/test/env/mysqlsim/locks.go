@@ -22,7 +22,7 @@ const (
 )
 
 func (m lockMode) conflicts(other lockMode) bool {
-	return max(m, other) == lockExclusive || min(m, other) == lockWrite && max(m, other) == lockNoWrite
+	return max(m, other) == lockExclusive || (min(m, other) == lockWrite && max(m, other) == lockNoWrite)
 }
 
 type lockDuration int
@@ -140,7 +140,8 @@ func (s *Session) checkLockedTables(name catalog.Name, mode lockMode) {
 		if !s.isLockedTable(l) {
 			continue
 		}
-		if restricted = true; l.name == name {
+		restricted = true
+		if l.name == name {
 			if l.mode == lockNoWrite && mode >= lockWrite {
 				sqlerr.Raise(mysql.ER_TABLE_NOT_LOCKED_FOR_WRITE, name.Table)
 			}

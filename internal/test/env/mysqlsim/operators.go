@@ -78,7 +78,7 @@ func compileComparison(d catalog.Dialect, operator string, left, right evaluator
 			return catalog.Value{}
 		}
 		c := d.Compare(a, b)
-		return catalog.Bool(less && c < 0 || equal && c == 0 || greater && c > 0)
+		return catalog.Bool((less && c < 0) || (equal && c == 0) || (greater && c > 0))
 	}
 }
 
@@ -143,7 +143,7 @@ func matchLike(text, pattern []rune) bool {
 	case len(pattern) == 0:
 		return len(text) == 0
 	case pattern[0] == '%':
-		return matchLike(text, pattern[1:]) || len(text) > 0 && matchLike(text[1:], pattern)
+		return matchLike(text, pattern[1:]) || (len(text) > 0 && matchLike(text[1:], pattern))
 	case len(text) == 0:
 		return false
 	case pattern[0] == '_':

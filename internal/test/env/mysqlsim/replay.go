@@ -113,7 +113,7 @@ func (s *Session) lockByImage(t *table, image catalog.Row) *record {
 	hasKey := t.Key != nil && slices.Max(t.Key) < len(image)
 	for _, r := range t.records {
 		row := r.read(readView{allCommits, s.txn})
-		if row != nil && (hasKey && t.compareKeys(row, image) == 0 || slices.Equal(row[:len(image)], image)) {
+		if row != nil && ((hasKey && t.compareKeys(row, image) == 0) || slices.Equal(row[:len(image)], image)) {
 			s.lockRecord(r)
 			return r
 		}

@@ -60,7 +60,8 @@ func (s *Server) SetApplying(on bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if r := s.replica; r != nil {
-		if r.paused = !on; on {
+		r.paused = !on
+		if on {
 			r.applyErr = nil
 		} else {
 			r.applier.interrupt()

@@ -34,7 +34,7 @@ func (s *Session) lockMatching(t *table, sc scope, where *syntax.Expr) (records 
 	}
 	for i := 0; i < len(t.records); i++ {
 		r := t.records[i]
-		examined := examines(r.current()) || r.isLockedAgainst(s.txn) && examines(r.read(readView{commit: allCommits}))
+		examined := examines(r.current()) || (r.isLockedAgainst(s.txn) && examines(r.read(readView{commit: allCommits})))
 		switch {
 		case !examined:
 		case s.lockRecord(r): // the table may have changed during the wait
@@ -47,6 +47,6 @@ func (s *Session) lockMatching(t *table, sc scope, where *syntax.Expr) (records 
 }
 
 func mentionsColumn(e *syntax.Expr, name string) bool {
-	return e != nil && (e.Kind == syntax.Column && strings.EqualFold(e.Name, name) ||
+	return e != nil && ((e.Kind == syntax.Column && strings.EqualFold(e.Name, name)) ||
 		slices.ContainsFunc(e.Args, func(arg *syntax.Expr) bool { return mentionsColumn(arg, name) }))
 }

@@ -104,7 +104,7 @@ func (s *Session) listVariables(global bool, where *syntax.Expr) (rows []catalog
 
 // requestedVariables returns the names in a condition such as Variable_name IN (...), or nil.
 func requestedVariables(where *syntax.Expr) (names []string) {
-	if where == nil || where.Name != "IN" && where.Name != "=" || !strings.EqualFold(where.Args[0].Name, "Variable_name") {
+	if where == nil || (where.Name != "IN" && where.Name != "=") || !strings.EqualFold(where.Args[0].Name, "Variable_name") {
 		return nil
 	}
 	for _, arg := range where.Args[1:] {

@@ -104,7 +104,8 @@ func (t *transaction) mark() savepoint {
 
 func (t *transaction) revert(to savepoint) {
 	for _, r := range t.undo[to.undo:] {
-		if r.latest = r.latest.previous; r.read(readView{commit: allCommits}) == nil && r.current() == nil {
+		r.latest = r.latest.previous
+		if r.read(readView{commit: allCommits}) == nil && r.current() == nil {
 			r.locker = nil // the lock of an insert disappears with its row
 		}
 	}
@@ -132,7 +133,7 @@ func (s *Server) endTransaction(t *transaction) {
 func (s *Session) setSavepoint(name string) {
 	t := s.transaction()
 	// On MariaDB, a consistent snapshot also registers the binlog with the transaction.
-	if len(t.statements) > 0 || s.server.dialect.MariaDB && t.position.File != "" {
+	if len(t.statements) > 0 || (s.server.dialect.MariaDB && t.position.File != "") {
 		t.statements = append(t.statements, eventlog.Statement{Text: "SAVEPOINT " + catalog.Quote(name), Started: s.started, SuppressUse: true})
 	}
 	point := t.mark()

@@ -28,7 +28,8 @@ func await(cond *sync.Cond, timeout time.Duration, ready func() bool) bool {
 		defer timer.Stop()
 	}
 	for !expired {
-		if cond.Wait(); ready() {
+		cond.Wait()
+		if ready() {
 			return true
 		}
 	}

@@ -63,13 +63,15 @@ func (s *Session) executeXA(n syntax.XA) {
 }
 
 func (s *Session) requireBranch(xid syntax.XID, state xaState) {
-	if s.txn.requireXA(state); s.txn.xid != xid {
+	s.txn.requireXA(state)
+	if s.txn.xid != xid {
 		sqlerr.Raise(mysql.ER_XAER_NOTA)
 	}
 }
 
 func (s *Session) startBranch(xid syntax.XID) {
-	if s.txn.requireXA(xaNone); s.txn != nil {
+	s.txn.requireXA(xaNone)
+	if s.txn != nil {
 		sqlerr.Raise(mysql.ER_XAER_OUTSIDE)
 	}
 	if s.server.findBranch(xid) != nil {
@@ -130,7 +132,8 @@ func (s *Session) resolveBranch(xid syntax.XID, kind eventlog.GroupKind) {
 func (s *Server) listPrepared() result {
 	r := newResult("formatID gtrid_length bqual_length data")
 	for _, t := range s.branches {
-		if x := t.xid; t.xa == xaPrepared {
+		x := t.xid
+		if t.xa == xaPrepared {
 			r.add(x.Format, len(x.Global), len(x.Branch), x.Global+x.Branch)
 		}
 	}

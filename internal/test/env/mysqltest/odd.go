@@ -41,7 +41,7 @@ func (s *Server) MakeOdd(t testing.TB) {
 // sqlLiteral formats a variable's value for a SET statement.
 func sqlLiteral(value sql.NullString) string {
 	text := value.String
-	if text == "DEFAULT" || text != "" && strings.Trim(text, "0123456789.") == "" {
+	if text == "DEFAULT" || (text != "" && strings.Trim(text, "0123456789.") == "") {
 		return text
 	}
 	return "'" + text + "'"

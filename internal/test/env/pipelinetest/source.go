@@ -56,7 +56,7 @@ type Backlog struct {
 
 // Poll implements [event.Poller].
 func (b *Backlog) Poll(ctx context.Context, deadline time.Time) (event.Item, bool, error) {
-	if len(b.Items) > 0 || b.Err != nil && !errors.Is(b.Err, ErrBlock) {
+	if len(b.Items) > 0 || (b.Err != nil && !errors.Is(b.Err, ErrBlock)) {
 		if whole := b.takeTransaction(); whole != nil {
 			return whole, false, nil
 		}

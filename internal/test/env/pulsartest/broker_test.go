@@ -42,7 +42,8 @@ func TestBroker_KillKeepsAcknowledgedMessages(t *testing.T) {
 		for _, m := range b.Consume(t, topic) {
 			got = append(got, string(m.Payload()))
 		}
-		if slices.Sort(got); !slices.Equal(got, values) {
+		slices.Sort(got)
+		if !slices.Equal(got, values) {
 			t.Errorf("%s contains %v, want %v", topic, got, values)
 		}
 	}

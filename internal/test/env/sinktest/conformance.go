@@ -233,7 +233,8 @@ const firstGrant = 40
 func (s *session) Confirm(context.Context) error { return s.confirmErr }
 
 func (s *session) Begin(_ context.Context, c target.Claim) (target.Grant, error) {
-	if s.claim = &c; c.Last == nil {
+	s.claim = &c
+	if c.Last == nil {
 		return target.Grant{Session: 1, N: firstGrant}, s.beginErr
 	}
 	return target.Grant{Session: c.Last.Session + 1, N: c.Last.State.N}, s.beginErr

@@ -243,7 +243,7 @@ func (a *alteration) swapNames() string {
 
 func (a *alteration) setDefault() string {
 	c := a.column()
-	if c == nil || c.Extra != "" && !strings.Contains(c.Extra, "INVISIBLE") || strings.Contains(c.Extra, " GENERATED") {
+	if c == nil || (c.Extra != "" && !strings.Contains(c.Extra, "INVISIBLE")) || strings.Contains(c.Extra, " GENERATED") {
 		return ""
 	}
 	typ := typed{class: c.DataType, size: LengthOf(c)}

@@ -202,7 +202,7 @@ func (g *Generator) defaultLiteral(typ typed) string {
 
 func (g *Generator) defaultString(typ typed) string {
 	switch {
-	case typ.class != "char" && typ.class != "binary" && (!g.maria || typ.class != "text" && typ.class != "blob"):
+	case typ.class != "char" && typ.class != "binary" && (!g.maria || (typ.class != "text" && typ.class != "blob")):
 		return ""
 	case typ.size < 12 || typ.class == "binary":
 		return Pick(g, "''", "'a'", `'%'`, g.str("'"))

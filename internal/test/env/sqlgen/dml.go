@@ -124,7 +124,8 @@ func (d *dml) column(tb *Table) *Column { return &tb.Columns[d.Rand.IntN(len(tb.
 // writable returns most of the columns that accept values, and at least one column.
 func (d *dml) writable(tb *Table) (out []*Column) {
 	for i := range tb.Columns {
-		if c := &tb.Columns[i]; !tb.Generated(i) && (len(out) == 0 || d.Chance(92)) {
+		c := &tb.Columns[i]
+		if !tb.Generated(i) && (len(out) == 0 || d.Chance(92)) {
 			out = append(out, c)
 		}
 	}

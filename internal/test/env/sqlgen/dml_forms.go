@@ -126,7 +126,8 @@ func (d *dml) trigger() {
 	tb := d.any()
 	name, operation := d.table(d.object(tb)), d.of("INSERT", "UPDATE", "DELETE")
 	when, body := d.of("BEFORE", "AFTER"), Pick(d.Generator, d.insertSet, d.updateOne, d.deleteOne, d.updateJoin)(d.any())
-	if c := d.writable(tb)[0]; when == "BEFORE" && operation != "DELETE" && d.Chance(50) {
+	c := d.writable(tb)[0]
+	if when == "BEFORE" && operation != "DELETE" && d.Chance(50) {
 		body = "SET NEW." + d.quoted(c.Name) + " = " + d.expression(c)
 	}
 	d.run(words("CREATE TRIGGER", name, when, operation, "ON", d.table(tb.Key()), "FOR EACH ROW", body),
@@ -259,7 +260,8 @@ func (d *dml) truncateTable() {
 func (d *dml) partialJSON() {
 	tb := d.any()
 	for i, c := range tb.Columns {
-		if name := d.ref(c.Name); c.DataType == "json" && !tb.Generated(i) {
+		name := d.ref(c.Name)
+		if c.DataType == "json" && !tb.Generated(i) {
 			d.run(words("UPDATE IGNORE", d.table(tb.Key()), "SET", name, "=", fmt.Sprintf(d.of(
 				"JSON_SET(%s, '$.k', 'x')", "JSON_REPLACE(%s, '$[0]', 2)", "JSON_REMOVE(%s, '$.b.c[0]', '$[1]')", "JSON_SET(%s, '$.d', 0.000000000000000000000000000000000000001)"), name)))
 		}
@@ -366,7 +368,8 @@ func (g *Generator) Reload(st *State) []Batch {
 	copied.Name = g.newKey().Name
 	live, staging, old := g.table(tb.Key()), g.table(copied.Key()), g.table(Key{tb.DB, g.newKey().Name})
 	d.run("CREATE TABLE " + staging + " (replaced INT)")
-	if procedure := g.table(d.object(tb)); !g.maria || g.Chance(50) {
+	procedure := g.table(d.object(tb))
+	if !g.maria || g.Chance(50) {
 		d.run("CREATE PROCEDURE "+procedure+"() BEGIN DROP TABLE "+staging+"; CREATE TABLE "+staging+" LIKE "+live+"; TRUNCATE "+staging+"; END", "CALL "+procedure+"()")
 	} else {
 		d.run("CREATE OR REPLACE TABLE " + staging + " LIKE " + live)

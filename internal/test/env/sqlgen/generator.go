@@ -75,7 +75,7 @@ func (g *Generator) Next(st *State) []Statement {
 		g.createDatabase()
 		return g.out
 	}
-	if len(st.Tables) == 0 || len(st.Tables) < 5 && g.Chance(25) {
+	if len(st.Tables) == 0 || (len(st.Tables) < 5 && g.Chance(25)) {
 		g.createTable()
 		return g.out
 	}

@@ -47,7 +47,7 @@ func (g *Generator) insert(tb *Table) {
 	var columns []*Column
 	for i := range tb.Columns {
 		c := &tb.Columns[i]
-		if tb.Generated(i) || strings.Contains(c.Extra, "auto_increment") && g.Chance(70) || g.Chance(8) {
+		if tb.Generated(i) || (strings.Contains(c.Extra, "auto_increment") && g.Chance(70)) || g.Chance(8) {
 			continue
 		}
 		names, columns = append(names, Quote(c.Name)), append(columns, c)

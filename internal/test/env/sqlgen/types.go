@@ -147,7 +147,7 @@ func (g *Generator) labels() typed {
 	if g.Chance(15) {
 		return typed{text: name + "('é', " + g.str("комма") + ") CHARACTER SET utf8mb4", class: strings.ToLower(name), members: []string{"é"}}
 	}
-	if name == "ENUM" && g.Chance(5) || name == "SET" && g.Chance(20) {
+	if (name == "ENUM" && g.Chance(5)) || (name == "SET" && g.Chance(20)) {
 		for i := range map[string]int{"ENUM": 300, "SET": 40}[name] {
 			list = append(list, fmt.Sprintf("m%d", i))
 		}

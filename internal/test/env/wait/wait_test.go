@@ -43,7 +43,8 @@ func TestUntilAlive_Messages(t *testing.T) {
 			r := &fatalRecorder{TB: t}
 			var wg sync.WaitGroup
 			wg.Go(func() { UntilAlive(r, time.Minute, "ready", test.ended, func() bool { return test.ready }) })
-			if wg.Wait(); r.message != test.want {
+			wg.Wait()
+			if r.message != test.want {
 				t.Errorf("got %q, want %q", r.message, test.want)
 			}
 		}

@@ -143,7 +143,7 @@ func (c checker) citation(page, anchor string) error {
 	}
 	suffix := path.Clean("/" + page)
 	candidates := slices.DeleteFunc(slices.Clone(c.files()), func(name string) bool {
-		return !strings.HasSuffix("/"+name, suffix) || isReleased(name) && name != page
+		return !strings.HasSuffix("/"+name, suffix) || (isReleased(name) && name != page)
 	})
 	if len(candidates) == 0 {
 		return fmt.Errorf("there is no page %s", page)

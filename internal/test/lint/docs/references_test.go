@@ -33,7 +33,7 @@ func (c checker) span(text string) error {
 	if m := settingSpan.FindStringSubmatch(text); m != nil {
 		return c.setting(m[1], m[2])
 	}
-	if m := pathSpan.FindStringSubmatch(text); fileSpan.MatchString(text) || len(m) > 1 && c.isTopDirectory(m[1]) {
+	if m := pathSpan.FindStringSubmatch(text); fileSpan.MatchString(text) || (len(m) > 1 && c.isTopDirectory(m[1])) {
 		return c.file(text)
 	}
 	switch {

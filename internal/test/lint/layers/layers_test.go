@@ -119,7 +119,7 @@ func (r rules) layerOf(pkg string) (layer string) {
 func matches(pkg string, patterns ...string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		root, recursive := strings.CutSuffix(pattern, "/...")
-		return pkg == root || recursive && strings.HasPrefix(pkg, root+"/")
+		return pkg == root || (recursive && strings.HasPrefix(pkg, root+"/"))
 	})
 }
 
@@ -146,7 +146,7 @@ func readImports(t *testing.T) map[string][]string {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && (d.Name() == "testdata" || name != "." && strings.HasPrefix(d.Name(), ".")):
+		case d.IsDir() && (d.Name() == "testdata" || (name != "." && strings.HasPrefix(d.Name(), "."))):
 			return fs.SkipDir
 		case d.IsDir() || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go"):
 			return nil

@@ -50,7 +50,8 @@ func readMetrics(t *testing.T) map[string][]metric {
 				continue
 			}
 			r := reader{source: string(source), values: map[string]ast.Expr{}}
-			if ast.Inspect(d, r.visit); len(r.metrics) == 0 {
+			ast.Inspect(d, r.visit)
+			if len(r.metrics) == 0 {
 				t.Errorf("%s: cannot read a metric; write its name and help as adjacent string literals", name)
 			}
 			all[name] = append(all[name], r.metrics...)

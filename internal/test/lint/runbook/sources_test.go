@@ -74,7 +74,7 @@ func readSources(t *testing.T) (all []source) {
 			return err
 		case slices.Contains([]string{"internal/test", "internal/tools", "internal/health/runbook", "internal/health/humanize"}, name):
 			return fs.SkipDir
-		case d.IsDir() && (slices.Contains([]string{"testdata", "bin", "clients"}, name) || name != "." && strings.HasPrefix(d.Name(), ".")):
+		case d.IsDir() && (slices.Contains([]string{"testdata", "bin", "clients"}, name) || (name != "." && strings.HasPrefix(d.Name(), "."))):
 			return fs.SkipDir
 		case d.IsDir() || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go"):
 			return nil

@@ -86,7 +86,7 @@ func TestAlter(t *testing.T) {
 			if _, err := fmt.Sscanf(stmt, "ALTER TABLE %s %s COLUMN %s", &place, &what, &name); err != nil {
 				t.Fatalf("%s: %v", stmt, err)
 			}
-			if what != "ADD" && (len(columns) == 3 || name != "i_7" && name != "s_8") {
+			if what != "ADD" && (len(columns) == 3 || (name != "i_7" && name != "s_8")) {
 				t.Error(stmt)
 			}
 		}

@@ -82,7 +82,7 @@ func addedColumns(columns []string) []string {
 func (s *ddlWorker) alterStatement(columns []string) string {
 	more, table := addedColumns(columns), "ALTER TABLE "+s.db+".drift "
 	name := func(kind string) string { return fmt.Sprintf("%s_%d", kind, s.rng.IntN(1e6)) }
-	if len(more) == 0 || len(more) < 6 && s.rng.IntN(2) == 0 {
+	if len(more) == 0 || (len(more) < 6 && s.rng.IntN(2) == 0) {
 		place := []string{"", " FIRST", " AFTER n"}[s.rng.IntN(3)]
 		if s.rng.IntN(2) == 0 {
 			return table + "ADD COLUMN " + name("i") + " BIGINT DEFAULT 7" + place

@@ -73,7 +73,7 @@ func (r *rowReader) storeImage() {
 // mariadb-binlog does not escape quotes inside strings.
 func (r *rowReader) addColumn(value []byte, k kind) {
 	table := &r.tables[r.change.table]
-	if table.Topic == "" || table.Contract && k == skipped {
+	if table.Topic == "" || (table.Contract && k == skipped) {
 		return
 	}
 	if known := table.layout; r.image.columns < len(known) && known.kindAt(r.image.columns) == skipped {

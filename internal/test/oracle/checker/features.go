@@ -79,7 +79,7 @@ func parseLetter(value []byte, table *Table) (envelope, operation, error) {
 		return envelope{}, 0, fmt.Errorf("dead letter: %w", err)
 	case table.Contract != (letter.Contract != ""):
 		return envelope{}, otherLetter, nil
-	case letter.Table != table.Name || table.Contract && letter.Contract != table.Topic:
+	case letter.Table != table.Name || (table.Contract && letter.Contract != table.Topic):
 		return envelope{}, 0, fmt.Errorf("unexpected dead letter %s", value)
 	}
 	return envelope{after: letter.Key}, rejected, nil

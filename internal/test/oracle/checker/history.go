@@ -159,7 +159,7 @@ func (h *history) describeMismatch(p *partition, r *record) string {
 		return fmt.Sprintf("the binlog has this change in table %s", h.source.tables[c.table].Name)
 	case r.op == tombstone:
 		return ""
-	case r.op != c.op && c.op != update || r.op == update && c.op != update:
+	case (r.op != c.op && c.op != update) || (r.op == update && c.op != update):
 		return fmt.Sprintf("op is %c, but %c in the binlog", r.op, c.op)
 	case r.op != insert && r.before != c.before:
 		return "the before image differs from the binlog"

@@ -112,7 +112,7 @@ type log struct {
 // or retention removed records.
 func (l *log) addBatch(part int32, b batch) {
 	p := l.parts[part]
-	if missing := b.base > p.next || !b.control && int64(len(b.records)) < b.last-b.base+1; missing {
+	if missing := b.base > p.next || (!b.control && int64(len(b.records)) < b.last-b.base+1); missing {
 		p.completeFrom = b.last + 1
 	}
 	p.next = b.last + 1

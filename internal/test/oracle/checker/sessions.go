@@ -60,7 +60,7 @@ func checkSessions(h *history) []Violation {
 	oldest := h.firstCheckableGroup()
 	h.forEachRecord(func(p *partition, r *record) {
 		txn := h.log.txnOf(r.segment)
-		if reported[r.segment] || h.log.stateOf(r) >= 0 || r.segment >= 0 && txn < 0 || r.group >= 0 && r.group < oldest {
+		if reported[r.segment] || h.log.stateOf(r) >= 0 || (r.segment >= 0 && txn < 0) || (r.group >= 0 && r.group < oldest) {
 			return
 		}
 		if r.op == snapshot && r.segment >= 0 && h.log.statePart().completeFrom > 0 {

@@ -114,6 +114,6 @@ func (s *source) beginsBefore(g int32, p position) bool {
 func (s *source) excludeOutside(from, to *position) {
 	for i := range s.groups {
 		n := int32(i)
-		s.groups[i].excluded = from != nil && (s.endsBy(n, *from) || s.beginsBefore(n, *from)) || to != nil && !s.endsBy(n, *to)
+		s.groups[i].excluded = (from != nil && (s.endsBy(n, *from) || s.beginsBefore(n, *from))) || (to != nil && !s.endsBy(n, *to))
 	}
 }

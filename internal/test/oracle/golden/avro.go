@@ -122,7 +122,7 @@ func (c *Case) decodeCloudEvent(text string) (*string, error) {
 // decodeAvro returns the schema ID followed by the Avro payload as text.
 func (c *Case) decodeAvro(id int64, global bool, rest []byte) (string, error) {
 	for _, s := range c.Schemas {
-		if global && s.GlobalID != id || !global && s.ID != id {
+		if (global && s.GlobalID != id) || (!global && s.ID != id) {
 			continue
 		}
 		var schema any

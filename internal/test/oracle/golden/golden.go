@@ -325,7 +325,7 @@ func (c *Case) Data() []Record {
 	var out []Record
 	for _, r := range c.Records {
 		inner, isOurs := strings.CutPrefix(r.Topic, prefix+".")
-		if kept && !slices.Contains(others, r.Topic) || isOurs && strings.Contains(inner, ".") {
+		if (kept && !slices.Contains(others, r.Topic)) || (isOurs && strings.Contains(inner, ".")) {
 			out = append(out, r)
 		}
 	}

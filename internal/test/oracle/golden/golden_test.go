@@ -36,7 +36,7 @@ func TestDiff_SeesDifferences(t *testing.T) {
 		got := append([]Record(nil), c.Data()...)
 		change(&got[1])
 		d := mask.Diff(c.Data(), got)
-		if want == "" && d != "" || want != "" && !strings.Contains(d, want) {
+		if (want == "" && d != "") || (want != "" && !strings.Contains(d, want)) {
 			t.Errorf("got %q, want %q", d, want)
 		}
 	}

@@ -74,7 +74,8 @@ func (r *Registry) Config(c *Case) map[string]string {
 		case props[apicurio+"url"] == "":
 		case props[apicurio+"as-confluent"] == "true" && !slices.Contains(asApicurio, c.Name):
 			maps.DeleteFunc(props, func(name, _ string) bool { return strings.HasPrefix(name, apicurio) })
-			if props[name+".schema.registry.url"] = r.url; props[name] != "" {
+			props[name+".schema.registry.url"] = r.url
+			if props[name] != "" {
 				props[name] = confluentAvro
 			}
 		default:

@@ -146,7 +146,7 @@ func (s *state) renumberSessions() {
 // interchangeable.
 func (s *state) sortOwners() {
 	c := s.owners[0].compare(&s.owners[1])
-	if c > 0 || c == 0 && s.place.owner == 1 {
+	if c > 0 || (c == 0 && s.place.owner == 1) {
 		s.owners[0], s.owners[1] = s.owners[1], s.owners[0]
 		s.place.owner = 1 - s.place.owner
 	}

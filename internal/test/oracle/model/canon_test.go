@@ -76,7 +76,8 @@ func TestDead_HasNoEffectEver(t *testing.T) {
 			if !s.isDead(q) {
 				continue
 			}
-			if reply := m.serveRequest(&s, q); s != was {
+			reply := m.serveRequest(&s, q)
+			if s != was {
 				t.Fatalf("%+v:\n%s is dead in\n%+v\nbut changes it to\n%+v (%d)", m.Config, q, was, s, reply)
 			}
 		}

@@ -128,6 +128,6 @@ func (c Config) takeoverSteps() []point {
 		steps = slices.Insert(steps, slices.Index(steps, read)+1, compare)
 	}
 	return slices.DeleteFunc(steps, func(p point) bool {
-		return p == confirm && c.has(NoConfirm) || p == session && c.has(NoSession)
+		return (p == confirm && c.has(NoConfirm)) || (p == session && c.has(NoSession))
 	})
 }

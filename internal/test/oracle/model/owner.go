@@ -29,7 +29,7 @@ func (m *Model) handleConfirmed(s *state, o *owner) {
 // first takeover step if it keeps a batch in memory (KeepBatch) or skips the ownership check
 // (NoConfirm).
 func (m *Model) restartTakeover(s *state, o *owner, isRefused bool) {
-	keeps := m.has(KeepBatch) && (o.keepBatch == 1 || isRefused && o.at >= join && o.at < end)
+	keeps := m.has(KeepBatch) && (o.keepBatch == 1 || (isRefused && o.at >= join && o.at < end))
 	switch {
 	case keeps:
 		*o = owner{gen: o.gen, n: o.n, id: m.keptSession(o), base: o.base, keepBatch: 1}
@@ -136,7 +136,7 @@ func (m *Model) detectsMismatch(s *state, o *owner) bool {
 	if m.Compare == ComparedTooEarly {
 		newest = o.seenSession
 	}
-	return o.mirror > o.n || newest > 0 && s.done.last.id > newest
+	return o.mirror > o.n || (newest > 0 && s.done.last.id > newest)
 }
 
 // checkMirror models process i comparing raft with Kafka. The last Kafka commit recorded in

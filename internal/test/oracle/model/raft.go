@@ -17,7 +17,7 @@ func (s *state) confirmOwner(i uint8) bool {
 // registered. Config.Strict rejects the command earlier, as soon as the connector is
 // reassigned. For the sender, that rejection is equivalent to a crash.
 func (m *Model) applySession(s *state, q request) reply {
-	stale := q.state.gen < s.session.gen || m.Strict && q.state.gen < s.place.gen
+	stale := q.state.gen < s.session.gen || (m.Strict && q.state.gen < s.place.gen)
 	if stale || q.state.id <= s.session.id {
 		return refused
 	}

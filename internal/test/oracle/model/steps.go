@@ -188,7 +188,7 @@ func (m *Model) visitExits(s *state, i uint8, yield visit) {
 func (m *Model) visitExit(s *state, e step, yield visit) {
 	t := *s
 	t.owners[e.owner] = owner{}
-	if e.q.kind == none && e.act == crashes || m.abandonRequest(&t, e.q) {
+	if (e.q.kind == none && e.act == crashes) || m.abandonRequest(&t, e.q) {
 		yield(e, &t)
 	}
 }

@@ -130,7 +130,8 @@ func substituteFunc(original *ast.FuncDecl, literal *ast.FuncLit) *ast.FuncDecl 
 	name := original.Name.Name
 	original.Name.Name += originalSuffix
 	decl, callee := &ast.FuncDecl{Name: ast.NewIdent(name), Type: literal.Type, Body: literal.Body}, name
-	if params := literal.Type.Params.List; original.Recv != nil {
+	params := literal.Type.Params.List
+	if original.Recv != nil {
 		decl.Recv = &ast.FieldList{List: params[:1]}
 		decl.Type = &ast.FuncType{Params: &ast.FieldList{List: params[1:]}, Results: literal.Type.Results}
 		if len(params[0].Names) > 0 {

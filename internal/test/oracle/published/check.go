@@ -107,7 +107,7 @@ func decodeTopic(records []kafkatest.Record, topic string) (map[int][]value, err
 		var key row
 		var v value
 		if json.Unmarshal(r.Key, &key) != nil || key.OrderID >= allOrders ||
-			r.Value != nil && (json.Unmarshal(r.Value, &v) != nil || v.Type != r.Header("cdcd.event.type")) {
+			(r.Value != nil && (json.Unmarshal(r.Value, &v) != nil || v.Type != r.Header("cdcd.event.type"))) {
 			return nil, fmt.Errorf("topic %s: invalid record with key %s and value %s", topic, r.Key, r.Value)
 		}
 		values[key.OrderID] = append(values[key.OrderID], v)

@@ -107,7 +107,8 @@ func (w *Workload) changeRow(source string, id int) (statement string) {
 		}
 		statement = fmt.Sprintf("UPDATE %s SET id = %d, status = '%s', version = %d WHERE id = %d", table, after.OrderID, after.Status, after.Version, id)
 	}
-	if delete(rows, id); after != (row{}) {
+	delete(rows, id)
+	if after != (row{}) {
 		rows[after.OrderID] = after
 	}
 	w.history = append(w.history, change{w.transaction, source, before, after})

@@ -64,7 +64,8 @@ func (f *family) Run(steps ...scenario.Step) {
 
 func (f *family) apply(step scenario.Step) error {
 	r := f.run
-	switch table, rest, _ := strings.Cut(step.Text, " "); step.Verb {
+	table, rest, _ := strings.Cut(step.Text, " ")
+	switch step.Verb {
 	case scenario.Session, scenario.SQL:
 		return r.db.apply(r.db.writer, f.name, step)
 	case scenario.Percona:

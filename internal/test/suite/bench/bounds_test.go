@@ -80,7 +80,7 @@ func (r *rig) read(t *testing.T, j job, records int, commands [][]byte) time.Dur
 		n, err = c.Read(buf)
 	}
 	const smallestRow = 100
-	if !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) || size < smallestRow*records {
+	if (!errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF)) || size < smallestRow*records {
 		t.Fatalf("read %d bytes for %d records: %v", size, records, err)
 	}
 	return time.Since(began)

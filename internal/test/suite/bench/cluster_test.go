@@ -111,7 +111,8 @@ func (c *cluster) consume(t *testing.T, from kadm.ListedOffsets, want int, visit
 			if r.Attrs.IsControl() {
 				continue
 			}
-			if got++; visit != nil {
+			got++
+			if visit != nil {
 				visit(r)
 			}
 		}

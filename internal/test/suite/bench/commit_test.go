@@ -91,7 +91,7 @@ func (c *committer) commitRows(ctx context.Context, n int) error {
 	const lookahead = 20 * time.Millisecond // longer than an addition takes
 	for next := 0; next < n; {
 		added, end := map[int32]bool{partitions: true}, next
-		for ; end == next || end < n && time.Until(c.dueTime(end)) < lookahead; end++ {
+		for ; end == next || (end < n && time.Until(c.dueTime(end)) < lookahead); end++ {
 			added[int32(end%partitions)] = true
 		}
 		if err := c.addPartitions(ctx, slices.Collect(maps.Keys(added))); errors.Is(err, kerr.ConcurrentTransactions) {

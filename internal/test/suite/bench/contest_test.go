@@ -176,7 +176,8 @@ func (c *contest) runRound(b benchmark, round int) {
 	entrants := c.selectEntrants(b.by)
 	for i := range entrants {
 		e := entrants[(i+round)%len(entrants)]
-		if m := b.run(e, round); round > 0 {
+		m := b.run(e, round)
+		if round > 0 {
 			c.add(b.name, e.by, m)
 		}
 		if e.by == ours && b.bounds != nil {

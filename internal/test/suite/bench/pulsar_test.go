@@ -61,7 +61,8 @@ func (c *contest) runPulsar(t *testing.T) {
 			r.exec(t, r.backlog.call())
 			for i := range turns {
 				turn := turns[(i+round)%len(turns)]
-				if m := turn.run(); round > 0 {
+				m := turn.run()
+				if round > 0 {
 					c.add(turn.batching.benchmark(), turn.by, m)
 					if turn.isDefault {
 						c.add(pulsarPrefix+"defaults", turn.by, m)

@@ -95,7 +95,7 @@ func (r *report) printTable(title string, rivalCell func(q quantity, own, rival 
 	for _, name := range r.names {
 		own := r.measured[name][ours]
 		for _, q := range quantities {
-			if len(own) == 0 || own[0][q.unit] == 0 || q.unit == "ns/op" && own[0]["records/s"] > 0 {
+			if len(own) == 0 || own[0][q.unit] == 0 || (q.unit == "ns/op" && own[0]["records/s"] > 0) {
 				continue
 			}
 			cells := []string{name, q.label, q.formatMedian(own)}

@@ -49,7 +49,8 @@ func (c *contest) steady(t *testing.T, name string, rate int, n network) benchma
 		}
 		stopTrace := c.kafka.proxy.Trace()
 		m, typical := l.measure(t, scaled(steadySeconds*rate), run)
-		if exchanges := stopTrace(); *trace && round == *rounds && n.kafka > 0 {
+		exchanges := stopTrace()
+		if *trace && round == *rounds && n.kafka > 0 {
 			c.printTrace(name+"/by="+e.by, typical, exchanges, n)
 		}
 		return m

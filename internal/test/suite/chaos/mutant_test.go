@@ -64,7 +64,7 @@ func (m suspect) control(t *testing.T, g ground) {
 	t.Helper()
 	report := m.judged(t, g, "")
 	for _, v := range report.Violations {
-		if m.state == "" || v.Invariant != checker.Chain && v.Invariant != checker.Session {
+		if m.state == "" || (v.Invariant != checker.Chain && v.Invariant != checker.Session) {
 			t.Errorf("%s, without the bug: %s", m.name, v)
 		}
 	}

@@ -382,7 +382,7 @@ func (r *listRun) testSnapshot() {
 		r.must(json.Unmarshal(record.Value, &e))
 		// On MySQL, an update that commits while a view opens replaces the snapshot row.
 		last, isUpdate := got[e.After.ID], e.Op == "u"
-		if last >= 0 && (!isUpdate || e.After.N != last+1) || last < 0 && isUpdate && r.servers[primary].Flavor == mysqltest.MariaDB {
+		if (last >= 0 && (!isUpdate || e.After.N != last+1)) || (last < 0 && isUpdate && r.servers[primary].Flavor == mysqltest.MariaDB) {
 			r.t.Fatalf("%+v follows the value %d", e, last)
 		}
 		got[e.After.ID] = e.After.N

@@ -78,7 +78,8 @@ func TestThreePods_NothingLostOrDuplicated(t *testing.T) {
 	}
 
 	t.Log("first start")
-	if first.start(); !first.isAlive() || first.isReady() {
+	first.start()
+	if !first.isAlive() || first.isReady() {
 		t.Error("a pod that waits for its peers must be alive, but not ready")
 	}
 	k.pods[1].start()

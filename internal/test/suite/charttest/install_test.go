@@ -100,7 +100,8 @@ func TestUpgrade_KeepsSecretsAndMembers(t *testing.T) {
 	}
 	helm := func(args ...string) {
 		t.Helper()
-		if s.helm(args...); secrets() != generated {
+		s.helm(args...)
+		if secrets() != generated {
 			t.Fatalf("helm %v changed the generated Secrets", args)
 		}
 	}
@@ -132,7 +133,8 @@ func TestUpgrade_KeepsSecretsAndMembers(t *testing.T) {
 	helm("install", "cdcd", chart, minimal)
 
 	s.kubectl("delete", "secret/cdcd-tls")
-	if s.helm("upgrade", "cdcd", chart, minimal); secrets() == generated {
+	s.helm("upgrade", "cdcd", chart, minimal)
+	if secrets() == generated {
 		t.Error("the deleted certificate was not replaced")
 	}
 }

@@ -116,7 +116,7 @@ func TestNetwork(t *testing.T) {
 		t.Helper()
 		for from, s := range sections {
 			for to, address := range s.Cluster.Peers {
-				want := from == to || between || from != n.ID && to != n.ID
+				want := from == to || between || (from != n.ID && to != n.ID)
 				if got := reaches(t, address, want); got != want {
 					t.Errorf("%s: %s reaches %s: %v", name, from, to, got)
 				}

@@ -80,7 +80,8 @@ func (r *repairRig) load(random *rand.Rand) (stop func()) {
 	}()
 	return func() {
 		r.t.Helper()
-		if cancel(); <-done != nil {
+		cancel()
+		if <-done != nil {
 			r.t.Fatal("the load failed")
 		}
 	}

@@ -188,7 +188,8 @@ func (u *upgraded) checkHeaders() {
 	amount, checked := regexp.MustCompile(`"(?:after|data)":\{[^}]*"(?:amount|total)":(\d+)`), 0
 	for _, r := range u.kafka.Consume(u.t, u.topic("invoice"), u.contractTopic("invoice")) {
 		if m := amount.FindSubmatch(r.Value); m != nil {
-			if checked++; r.Header("requestId") != "step-"+string(m[1]) || r.Header("cdcd.revision") == "" {
+			checked++
+			if r.Header("requestId") != "step-"+string(m[1]) || r.Header("cdcd.revision") == "" {
 				u.t.Fatalf("the record of step %s has the headers %q", m[1], r.Headers)
 			}
 		}

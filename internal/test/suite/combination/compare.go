@@ -52,9 +52,9 @@ func (c *comparison) equal(a, b *record) bool {
 	if a.topic != b.topic || a.partition != b.partition || a.timestamp != b.timestamp || !sameBytes(a.key, b.key) {
 		return false
 	}
-	return c.skipValues || c.equalValues(a, b) && slices.EqualFunc(c.otherHeaders(a), c.otherHeaders(b), func(x, y header) bool {
+	return c.skipValues || (c.equalValues(a, b) && slices.EqualFunc(c.otherHeaders(a), c.otherHeaders(b), func(x, y header) bool {
 		return x.name == y.name && sameBytes(x.value, y.value)
-	})
+	}))
 }
 
 func (c *comparison) otherHeaders(r *record) []header {

@@ -29,7 +29,7 @@ func (c *checker) checkContracts(base result) *violation {
 	with := *c
 	with.configuration = c.configuration.withContracts(m)
 	got, v := with.runChecked(with.configuration)
-	if v != nil || got.err != nil && m.mayStop() {
+	if v != nil || (got.err != nil && m.mayStop()) {
 		return v
 	}
 	others, d := result{err: got.err}, c.newDecoder(with.configuration)
@@ -106,7 +106,7 @@ func describeValue(v any, protobuf bool) string {
 		var parts []string
 		for _, name := range slices.Sorted(maps.Keys(v)) {
 			text := describeValue(v[name], protobuf)
-			if v[name] != nil && text != "{}" && (!protobuf || text != "" && text != "0") {
+			if v[name] != nil && text != "{}" && (!protobuf || (text != "" && text != "0")) {
 				parts = append(parts, name+"="+text)
 			}
 		}

@@ -27,7 +27,8 @@ func startConnector(ctx context.Context, cfg config.Config, out *sink) *process 
 	p.Connector = connector.New(cfg, connector.Deps{
 		Store: connector.NewMemory(out.from.state), Workers: 2,
 		OpenSink: func(_ context.Context, _ config.Config, hooks target.Hooks) (connector.Sink, error) {
-			if out.hooks = hooks; out.from.state.MessageEpoch != "" {
+			out.hooks = hooks
+			if out.from.state.MessageEpoch != "" {
 				return deduplicator{out}, nil
 			}
 			return out, nil

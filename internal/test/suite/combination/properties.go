@@ -153,9 +153,9 @@ func (c *checker) checkIndependence(base result) *violation {
 		off, v = c.runChecked(offConfig)
 	}
 	props := onConfig.properties()
-	conflict := props["cdcd.large.values"] == "chunk" && props["exactly.once.support"] == "disabled" ||
-		props["snapshot.mode"] == "initial_only" && (props["cdcd.repair.mode"] != "" || props["cdcd.verify.interval.ms"] != "")
-	if v != nil || conflict && on.refused || offConfig.chainMatches(c.option.unless) {
+	conflict := (props["cdcd.large.values"] == "chunk" && props["exactly.once.support"] == "disabled") ||
+		(props["snapshot.mode"] == "initial_only" && (props["cdcd.repair.mode"] != "" || props["cdcd.verify.interval.ms"] != ""))
+	if v != nil || (conflict && on.refused) || offConfig.chainMatches(c.option.unless) {
 		return v
 	}
 	cmp := comparison{headers: compileOptional(c.option.headers), fields: compileOptional(c.option.fields), topics: compileOptional(c.option.topics), decoder: c.newDecoder(onConfig)}

@@ -105,7 +105,8 @@ func (d database) writeRows(s *scenario, t table) (want []change) {
 	}
 	var previous []string
 	for _, statement := range append(statements, "DELETE FROM "+t.name) {
-		if d.query(statement); !s.publishes(t) {
+		d.query(statement)
+		if !s.publishes(t) {
 			continue
 		}
 		row := d.selectRow(s, t)
@@ -116,7 +117,8 @@ func (d database) writeRows(s *scenario, t table) (want []change) {
 		case row != nil:
 			want = append(want, change{"Updated", row[0], row, previous})
 		default:
-			if want = append(want, change{"Deleted", previous[0], nil, previous}); !s.stream {
+			want = append(want, change{"Deleted", previous[0], nil, previous})
+			if !s.stream {
 				want = append(want, change{Key: previous[0]})
 			}
 		}

@@ -149,7 +149,7 @@ func (s *scenario) definition(column string) string {
 		f = s.fields[i]
 	}
 	null := " NOT NULL"
-	if f.optional && s.oneIn(2) || s.oneIn(8) {
+	if (f.optional && s.oneIn(2)) || s.oneIn(8) {
 		null = pick(s, "", " NULL")
 	}
 	return pick(s, strings.Split(f.columnTypes, ";")...) + null + pick(s, "", "", "", "", " DEFAULT 1", " COMMENT 'a; b'", " INVISIBLE")
@@ -212,7 +212,7 @@ func (s *scenario) nextStatements(tables []table, first bool) []string {
 }
 
 func (s *scenario) publishes(t table) bool {
-	return slices.Contains(s.tables, t.name) || s.twoSources && t.name == "other"
+	return slices.Contains(s.tables, t.name) || (s.twoSources && t.name == "other")
 }
 
 // value returns an SQL value for a column. Without strict mode, the server clamps a number to the

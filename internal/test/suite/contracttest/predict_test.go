@@ -79,7 +79,8 @@ func newTrial(t *testing.T, server *mysqltest.Server, s *scenario, counts map[st
 	r := &trial{database: database{t, conn}, flavor: schema.FlavorMySQL, scenario: s, schemas: map[string]string{}, counts: counts}
 	random := s.properties()
 	t.Cleanup(func() {
-		if _ = conn.Close(); t.Failed() {
+		_ = conn.Close()
+		if t.Failed() {
 			t.Logf("%v\n%s\n%s", random, r.dump, strings.Join(r.statements, ";\n"))
 		}
 	})
@@ -119,7 +120,8 @@ func (r *trial) run() {
 		}
 		r.statements = append(r.statements, queue[0])
 		o := r.observe()
-		if observed = append(observed, o); o.Stop != "" {
+		observed = append(observed, o)
+		if o.Stop != "" {
 			result = "stopped"
 			r.counts[o.Stop]++
 			break
@@ -189,7 +191,7 @@ func (r *trial) observe() outcome {
 		}
 		r.schemas[next.topic] = schemas
 	}
-	if changed[publishedTopic] || r.schemas[publishedTopic] == "" && got != nil {
+	if changed[publishedTopic] || (r.schemas[publishedTopic] == "" && got != nil) {
 		r.t.Fatal("the schema of the published topic changed or is missing")
 	}
 	if diff := cmp.Diff(want, got); diff != "" {

@@ -103,7 +103,7 @@ func typeOf(c *schema.Column, is *sqlgen.Column, maria bool) string {
 			name = "text"
 		}
 	case schema.TypeFloat, schema.TypeDouble, schema.TypeReal:
-		if c.Type == schema.TypeFloat && c.Length > 24 && c.Scale < 0 || c.Type == schema.TypeReal && is.DataType == "float" {
+		if (c.Type == schema.TypeFloat && c.Length > 24 && c.Scale < 0) || (c.Type == schema.TypeReal && is.DataType == "float") {
 			name = map[string]string{"float": "double", "double": "float"}[name] // REAL_AS_FLOAT
 		}
 		if c.Scale >= 0 {
@@ -117,7 +117,7 @@ func typeOf(c *schema.Column, is *sqlgen.Column, maria bool) string {
 		name = fmt.Sprintf("%s(%d,%d)", name, precision, max(c.Scale, 0))
 	case schema.TypeBit, schema.TypeChar, schema.TypeBinary:
 		n := c.Length
-		if n < 0 || n == 0 && c.Type == schema.TypeBit {
+		if n < 0 || (n == 0 && c.Type == schema.TypeBit) {
 			n = 1
 		}
 		name = fmt.Sprintf("%s(%d)", name, n)
@@ -192,7 +192,7 @@ func attributesOf(c *schema.Column) string {
 // those of a primary key where ALTER TABLE sets them and does no more, too. MariaDB 11.8
 // prints LOCALTIME as curtime().
 func oddDefault(c *sqlgen.Column) bool {
-	return compressed.MatchString(c.ColumnType) || strings.HasPrefix(c.Default.String, "curtime(") || strings.Contains(c.Extra, "DEFAULT_GENERATED") && !c.Default.Valid
+	return compressed.MatchString(c.ColumnType) || strings.HasPrefix(c.Default.String, "curtime(") || (strings.Contains(c.Extra, "DEFAULT_GENERATED") && !c.Default.Valid)
 }
 
 func inPrimary(t *sqlgen.Table, name string) bool {
@@ -253,8 +253,8 @@ var basedLiteral = regexp.MustCompile(`^(?:[bBxX]'|0[xb])`)
 
 // opaque tells the literals that servers print in other ways.
 func opaque(c *schema.Column) bool {
-	return c.Type == schema.TypeBit || c.Type >= schema.TypeBinary && c.Type <= schema.TypeLongBlob ||
-		!c.Default.Quoted && basedLiteral.MatchString(c.Default.Text)
+	return c.Type == schema.TypeBit || (c.Type >= schema.TypeBinary && c.Type <= schema.TypeLongBlob) ||
+		(!c.Default.Quoted && basedLiteral.MatchString(c.Default.Text))
 }
 
 func plain(text string) string {

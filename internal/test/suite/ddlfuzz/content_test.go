@@ -198,7 +198,7 @@ func isKey(t *sqlgen.Table, columns []int) bool {
 			candidates = append(candidates, ix.Columns)
 		}
 	}
-	return len(candidates) == 0 && len(names) == 0 || slices.ContainsFunc(candidates, func(c []string) bool { return slices.Equal(c, names) })
+	return (len(candidates) == 0 && len(names) == 0) || slices.ContainsFunc(candidates, func(c []string) bool { return slices.Equal(c, names) })
 }
 
 // mayBeNull tells it of a column, and of an expression, which has no name.
@@ -224,7 +224,7 @@ func (b *bench) compareDatabases(loaded *schema.Tracker) (diffs []string) {
 		switch {
 		case (f == nil) != (r == nil):
 			diffs = append(diffs, fmt.Sprintf("database %s: known from DDL %t, from the server %t", name, f != nil, r != nil))
-		case f != nil && (f.Charset != r.Charset || f.Collation != "" && f.Collation != r.Collation):
+		case f != nil && (f.Charset != r.Charset || (f.Collation != "" && f.Collation != r.Collation)):
 			diffs = append(diffs, fmt.Sprintf("database %s: %s %s from DDL, %s %s from the server", name, f.Charset, f.Collation, r.Charset, r.Collation))
 		}
 	}

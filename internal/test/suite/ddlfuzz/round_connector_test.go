@@ -248,11 +248,13 @@ func (c *connectorRun) newRecords() map[*trial][]record {
 		if !strings.HasPrefix(m.Topic, c.prefix+".") || m.Offset < c.read[m.Topic] {
 			continue
 		}
-		if c.read[m.Topic] = m.Offset + 1; m.Value == nil {
+		c.read[m.Topic] = m.Offset + 1
+		if m.Value == nil {
 			continue
 		}
 		var r record
-		if c.decode(m.Value, &r); m.Key != nil {
+		c.decode(m.Value, &r)
+		if m.Key != nil {
 			c.decode(m.Key, &r.key)
 		}
 		tr := c.trialNamedIn(r.Source.DB)
@@ -273,7 +275,8 @@ func (c *connectorRun) checkStream() {
 		o := c.oracle
 		o.hasReal = tr.declaresReal()
 		for i := 1; i < len(tr.phases) && tr.err == nil; i++ {
-			if tr.fail("stream", c.checkPhase(o, &tr.phases[i-1], &tr.phases[i], byPhase[i])); tr.err != nil {
+			tr.fail("stream", c.checkPhase(o, &tr.phases[i-1], &tr.phases[i], byPhase[i]))
+			if tr.err != nil {
 				tr.cutAfter(i)
 			}
 		}
@@ -326,7 +329,8 @@ func restoreVirtualColumns(st *sqlgen.State, before content, changes []change) {
 	}
 	for i, ch := range changes {
 		isLogged := func(row []string) bool { return slices.Equal(row, ch.before) }
-		if k := stored(ch.table, ch.after); ch.after != nil {
+		k := stored(ch.table, ch.after)
+		if ch.after != nil {
 			known[k] = append(known[k], ch.after)
 		} else if rows := known[stored(ch.table, ch.before)]; rows != nil && !slices.ContainsFunc(rows, isLogged) {
 			changes[i].before = rows[len(rows)-1]
@@ -384,7 +388,8 @@ func (r *record) checkKey(tb *sqlgen.Table) error {
 
 // checkSnapshot takes a snapshot of all tables, and compares its records with SELECT.
 func (c *connectorRun) checkSnapshot(kind string) {
-	if c.catchUp(); !slices.ContainsFunc(c.healthy(), func(tr *trial) bool { return len(tr.last().state.Tables) > 0 }) {
+	c.catchUp()
+	if !slices.ContainsFunc(c.healthy(), func(tr *trial) bool { return len(tr.last().state.Tables) > 0 }) {
 		return
 	}
 	c.request(http.MethodPost, "/signals", `{"type": "execute-snapshot", "data": {"type": "`+kind+`", "data-collections": [".*"]}}`)
@@ -426,9 +431,9 @@ func mayLackOrderedKey(t *sqlgen.Table) bool {
 	unordered := func(name string) bool {
 		c := sqlgen.First(t.Columns, func(c sqlgen.Column) bool { return c.Name == name })
 		return c != nil && (strings.HasSuffix(c.DataType, "text") || !sqlgen.Keyable(c.DataType) ||
-			(c.DataType == "float" || c.DataType == "double") && strings.Contains(c.ColumnType, ",") ||
-			c.DataType == "char" && strings.Contains(c.Collation, "_nopad_") ||
-			c.DataType == "set" && strings.Count(c.ColumnType, "','") >= 53)
+			((c.DataType == "float" || c.DataType == "double") && strings.Contains(c.ColumnType, ",")) ||
+			(c.DataType == "char" && strings.Contains(c.Collation, "_nopad_")) ||
+			(c.DataType == "set" && strings.Count(c.ColumnType, "','") >= 53))
 	}
 	return isKey(t, nil) || slices.ContainsFunc(t.Indexes, func(ix sqlgen.Index) bool {
 		var columns []int
@@ -495,7 +500,8 @@ func (c *connectorRun) checkResult(tb *sqlgen.Table, result *verify.Result) erro
 func mayBeSharedKey(tb *sqlgen.Table, key string) bool {
 	return slices.ContainsFunc(tb.Columns, func(c sqlgen.Column) bool {
 		_, value, inKey := strings.Cut(key, c.Name+"=")
-		switch value = strings.TrimPrefix(value, `"`); c.DataType {
+		value = strings.TrimPrefix(value, `"`)
+		switch c.DataType {
 		case "date", "datetime", "timestamp":
 			return inKey && (c.Default.Valid || strings.HasPrefix(value, "0") || strings.HasPrefix(value, "1970-01-01T00:00:00"))
 		case "enum", "set":

@@ -194,7 +194,8 @@ func (r *round) shorten(tr *trial) *trial {
 			}
 			shorter := r.newTrial(tr.seed)
 			shorter.next = replayed(list)
-			if r.run(slices.Values([]*trial{shorter})); stage(shorter.err) == stage(tr.err) {
+			r.run(slices.Values([]*trial{shorter}))
+			if stage(shorter.err) == stage(tr.err) {
 				tr = shorter
 			}
 		}

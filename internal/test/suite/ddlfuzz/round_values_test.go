@@ -39,7 +39,8 @@ const (
 func (o oracle) expected(st *sqlgen.State, selected content) content {
 	out := content{}
 	for _, tb := range st.Tables {
-		if out[tb.Key()] = map[string]int{}; o.excludesAll(tb) {
+		out[tb.Key()] = map[string]int{}
+		if o.excludesAll(tb) {
 			continue
 		}
 		for row, n := range selected[tb.Key()] {

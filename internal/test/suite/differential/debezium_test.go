@@ -120,7 +120,8 @@ func drawLogicalRouter(c *testCase, class string) {
 	if class == logicalRouterClass {
 		c.maybe(20, o, "logical.table.cache.size", "1", "100")
 	}
-	if c.maybeDropImage(); c.chance(15) {
+	c.maybeDropImage()
+	if c.chance(15) {
 		c.addUnwrap()
 	}
 	c.addStep(class, o)
@@ -192,7 +193,8 @@ func drawPartitionRouting(c *testCase, class string) {
 		values = append(values, string([]rune("aß€😀 0123456789ÿ abcdefghijklmnopqrstuvwxyz€")[c.IntN(6):6+c.IntN(38)]))
 	}
 	c.addColumn(typed("full name", "VARCHAR(60)", "'é'", texts(event.String, values...)))
-	if c.maybeDropImage(); c.chance(10) {
+	c.maybeDropImage()
+	if c.chance(10) {
 		c.addStep(class, c.drawPartitionOptions())
 	}
 	c.addStep(class, c.drawPartitionOptions())
@@ -210,7 +212,8 @@ func drawTimezone(c *testCase, class string) {
 	}
 	o := options{"converted.timezone": pick(c, zones...)}
 	c.maybe(75, o, pick(c, "include.list", "exclude.list"), c.debeziumJoin(items))
-	if c.maybeDropImage(); c.chance(10) {
+	c.maybeDropImage()
+	if c.chance(10) {
 		c.addStep(class, options{"converted.timezone": pick(c, zones...)})
 	}
 	c.addStep(class, o)
@@ -249,7 +252,8 @@ func collection(srid, kind uint32, members ...string) string {
 // maybeUnwrap sometimes makes the row, or one of its columns, the value.
 func (c *testCase) maybeUnwrap(column string) {
 	if c.chance(30) {
-		if c.addUnwrap(); c.chance(15) {
+		c.addUnwrap()
+		if c.chance(15) {
 			c.addStep(kafkaTransforms+"ExtractField$Value", options{"field": column})
 		}
 	}
@@ -368,7 +372,7 @@ func headerToValueDifferences() []difference {
 	return []difference{
 		{"`HeaderToValue` inserts into `before` or `after`", func(m *mismatch) bool {
 			return m.optionMatches("fields", `after\.x`) && (m.equalAfter(optionalAfter) ||
-				m.change.op != event.Create && m.change.op != event.Read && m.javaFailsWith(`null value for field that is required`))
+				(m.change.op != event.Create && m.change.op != event.Read && m.javaFailsWith(`null value for field that is required`)))
 		}},
 		{"`HeaderToValue` overwrites a field with a header of another type", func(m *mismatch) bool {
 			o := m.findStep(headerToValueClass)
@@ -383,7 +387,7 @@ func headerToValueDifferences() []difference {
 		}},
 		{"`HeaderToValue` lists a header that only some records of a table have", func(m *mismatch) bool {
 			return m.optionMatches("headers", `newkey`) && (m.javaFailsWith(`is not a valid field name.*ConnectRecordUtil|null value for field that is required`) ||
-				len(m.input) == 3 && m.optionMatches("fields", `\b[abc]\.`) && m.equalAfter(removeFields("a", "b", "c")))
+				(len(m.input) == 3 && m.optionMatches("fields", `\b[abc]\.`) && m.equalAfter(removeFields("a", "b", "c"))))
 		}},
 	}
 }

@@ -128,7 +128,8 @@ func (r *rowReader) Again() event.RowReader { return &rowReader{change: r.change
 func decodeHeaders(b []byte) (headers []javatest.Header) {
 	next := func() []byte {
 		length, n := binary.Varint(b)
-		if b = b[n:]; length < 0 {
+		b = b[n:]
+		if length < 0 {
 			return nil
 		}
 		field := b[:length:length]

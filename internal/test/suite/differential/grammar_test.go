@@ -45,7 +45,7 @@ func (w *scriptWriter) expand(symbol string, depth int) string {
 		symbol = "ANY"
 	}
 	if w.grammar[symbol+"0"] != "" {
-		if depth++; depth > 4 || depth > 1 && w.chance(20*depth) {
+		if depth++; depth > 4 || (depth > 1 && w.chance(20*depth)) {
 			symbol += "0"
 		}
 	}

@@ -52,7 +52,8 @@ func decodeJSON(d *json.Decoder) any {
 		}
 		array = append(array, v)
 	}
-	if _, _ = d.Token(); token == json.Delim('{') {
+	_, _ = d.Token()
+	if token == json.Delim('{') {
 		return object
 	}
 	return array

@@ -175,7 +175,8 @@ func drawHeaderFrom(c *testCase, class string) {
 }
 
 func drawHoistField(c *testCase, class string) {
-	if fields := c.prepareStruct(class); c.chance(30) {
+	fields := c.prepareStruct(class)
+	if c.chance(30) {
 		c.prepareScalar(class, pick(c, fields...))
 	}
 	c.addKafkaStep(class, options{"field": pick(c, "w", "a.b", "id")})
@@ -221,7 +222,8 @@ func drawReplaceField(c *testCase, class string) {
 }
 
 func drawSetSchemaMetadata(c *testCase, class string) {
-	if fields := c.prepareStruct(class); c.chance(20) {
+	fields := c.prepareStruct(class)
+	if c.chance(20) {
 		c.prepareScalar(class, pick(c, fields...))
 	}
 	o := c.nullOptions()
@@ -287,7 +289,8 @@ func drawPredicate(c *testCase, class string) {
 	case strings.HasSuffix(class, "HasHeaderKey"):
 		o["name"] = pick(c, "__debezium.newkey", "__debezium.context.runId", " __debezium.context.taskId ", "none")
 	case c.chance(50):
-		if c.addUnwrap(); c.chance(50) {
+		c.addUnwrap()
+		if c.chance(50) {
 			c.prepareScalar("$Value", c.useColumn("n", "s"))
 		}
 	}

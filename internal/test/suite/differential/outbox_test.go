@@ -187,7 +187,7 @@ func outboxDifferences() []difference {
 				return false
 			}
 			p, ok := m.payloads(true)
-			return ok && p.java == nil && p.cdcd == nil ||
+			return (ok && p.java == nil && p.cdcd == nil) ||
 				m.javaFailsWith(`(Invalid Java object for schema.*"payload"|Struct schemas do not match).*EventRouterDelegate.apply`)
 		}},
 		{"`table.field.event.schema.version` names a TINYINT, SMALLINT or BIGINT", func(m *mismatch) bool {
@@ -308,7 +308,7 @@ func (p *outboxPayloads) hasSameValues(input, published any) bool {
 		number, _ := published.(json.Number)
 		a, _ := input.Float64()
 		b, err := number.Float64()
-		return err == nil && a == b || published == "Infinity" && math.IsInf(a, 1)
+		return (err == nil && a == b) || (published == "Infinity" && math.IsInf(a, 1))
 	}
 	return input == published
 }

@@ -25,7 +25,8 @@ func TestJDK(t *testing.T) {
 			outcomes := map[outcome]int{}
 			for seed := first; seed < first+cases && outcomes[different] < 10; seed++ {
 				compare(&testCase{Rand: rand.New(rand.NewPCG(seed, 0))}, jvm, func(o outcome, format string, args ...any) {
-					if outcomes[o]++; o == different {
+					outcomes[o]++
+					if o == different {
 						t.Errorf("CDCD_SEED=%d: %s", seed, fmt.Sprintf(format, args...))
 					}
 				})
@@ -99,7 +100,8 @@ func regexpResults(re *java.Regexp, rewrite *java.Rewrite, text string, limit in
 	var results []string
 	var failure error
 	add := func(result any, err error) {
-		if results = append(results, fmt.Sprint(result)); err != nil {
+		results = append(results, fmt.Sprint(result))
+		if err != nil {
 			failure = err
 		}
 	}
@@ -136,7 +138,7 @@ func (g *regexpGenerator) alternatives(depth int, inLoop bool) string {
 
 func (g *regexpGenerator) term(depth int, inLoop bool) string {
 	c, quantifier := g.testCase, ""
-	if g.chance(40) || g.dense && g.chance(40) {
+	if g.chance(40) || (g.dense && g.chance(40)) {
 		quantifier = pick(c, "*", "*", "+", "+", "?", "?", "{2}", "{0,2}", "{1,3}", "{2,4}", "{2,}", "{0}") + pick(c, "", "", "", "?", "+")
 	}
 	switch n := g.IntN(100); {
@@ -159,7 +161,8 @@ func (g *regexpGenerator) term(depth int, inLoop bool) string {
 func (g *regexpGenerator) group(depth int, inLoop, repeats bool) string {
 	open := pick(g.testCase, "(", "(", "(", "(?<g", "(?:", "(?:", "(?i:", "(?=", "(?!", "(?!", "(?<=", "(?<!", "(?>")
 	if open == "(" || open == "(?<g" {
-		if g.groups++; !inLoop {
+		g.groups++
+		if !inLoop {
 			g.referenced = append(g.referenced, g.groups)
 		}
 		if open != "(" {

@@ -99,7 +99,7 @@ func TestBackfill_Scenarios(t *testing.T) {
 		{"rewind-across-ddl", backfillRewindAcrossDDL, true},
 	} {
 		for j, version := range bothServers {
-			if daemontest.Everything() || !scenario.long && i%2 == j {
+			if daemontest.Everything() || (!scenario.long && i%2 == j) {
 				t.Run(scenario.name+"/"+string(version), func(t *testing.T) {
 					t.Parallel()
 					scenario.run(newBackfillRig(t, mysqltest.Start(t, version), 7800+i))
@@ -190,7 +190,8 @@ func backfillSignals(r *backfillRig) {
 	r.apply()
 	unlock()
 	r.signal("stop-snapshot", `{"data-collections":[".*stopped"]}`)
-	if r.catchUp(); len(r.got) > 0 || !r.statusContains(`"waiting"`) {
+	r.catchUp()
+	if len(r.got) > 0 || !r.statusContains(`"waiting"`) {
 		r.t.Fatalf("want a waiting table and no snapshot rows while paused, got %v", r.got)
 	}
 	r.Stop()

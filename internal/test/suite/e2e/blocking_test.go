@@ -34,7 +34,8 @@ func blockingKilled(t *testing.T, version mysqltest.Version) {
 		d.Until(30*time.Second, "copies", func() bool { return strings.Count(d.Log.String(), copying) > n })
 		r.soon(200)
 		d.Kill()
-		if d.Start(); strings.Contains(d.Log.String(), ended) {
+		d.Start()
+		if strings.Contains(d.Log.String(), ended) {
 			break
 		}
 	}

@@ -40,7 +40,7 @@ func TestField(t *testing.T) {
 			last := kafka.Tail("field." + c.name + ".finished")
 			daemontest.Until(t, 30*time.Second, "the last record arrived", d.Done(), func() bool {
 				records, err := last.Next(t.Context())
-				return err == nil && len(records) > 0 || d.Part(c.name).Phase == "failed"
+				return (err == nil && len(records) > 0) || d.Part(c.name).Phase == "failed"
 			})
 			if p := d.Part(c.name); p.Phase == "failed" {
 				t.Errorf("the connector stopped: %s", p.Error)

@@ -167,7 +167,7 @@ func own(c *golden.Case, records []golden.Record) []golden.Record {
 	}
 	return slices.DeleteFunc(slices.Clone(records), func(r golden.Record) bool {
 		changes := r.Topic == c.Config["topic.prefix"]
-		return changes && !databases[database.FindString(*r.Key)] || strings.HasSuffix(r.Topic, ".transaction")
+		return (changes && !databases[database.FindString(*r.Key)]) || strings.HasSuffix(r.Topic, ".transaction")
 	})
 }
 

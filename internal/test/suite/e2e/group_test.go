@@ -107,7 +107,8 @@ func testDetachedMember(t *testing.T, writer, member *mysqltest.Server, reason s
 				continue
 			}
 			took := time.Since(began) //nolint:forbidigo // the time is the requirement
-			if t.Logf("%s after %.1f s", name, took.Seconds()); took > 30*time.Second {
+			t.Logf("%s after %.1f s", name, took.Seconds())
+			if took > 30*time.Second {
 				t.Errorf("%s after more than 30 s", name)
 			}
 			delete(pending, name)
@@ -129,7 +130,8 @@ func testDetachedMember(t *testing.T, writer, member *mysqltest.Server, reason s
 		}
 		return slices.Contains(published, len(written)-1)
 	})
-	if t.Logf("%d rows", len(written)); !slices.Equal(published, written) {
+	t.Logf("%d rows", len(written))
+	if !slices.Equal(published, written) {
 		t.Errorf("published %v of %d rows", published, len(written))
 	}
 }

@@ -105,7 +105,7 @@ func (w *workload) arrived(tables map[string]*replay) bool {
 			if w.hasSnapshot && !seen && !h.present[key] {
 				continue // deleted before the copy
 			}
-			if r.seen[key] != version || present != h.present[key] || present && last.Version != version {
+			if r.seen[key] != version || present != h.present[key] || (present && last.Version != version) {
 				return false
 			}
 		}

@@ -95,7 +95,8 @@ func TestKerberos(t *testing.T) {
 	writeUntil := func(description string, done func() bool) {
 		t.Helper()
 		for tick := range wait.Ticks(t.Context(), 200*time.Millisecond) {
-			if insert(); done() {
+			insert()
+			if done() {
 				return
 			} else if tick > 200 {
 				t.Fatalf("timed out: %s", description)

@@ -83,7 +83,8 @@ func TestReset_RunningSingleNode(t *testing.T) {
 				t.Errorf("reset to %s: %+v\nset: %+v\nshow: %+v", begin, reset, set, positions)
 			}
 			var tables []edit.Table
-			if run(&tables, "schema", "show", "it", "--table", db+".spare"); len(tables) != 1 || tables[0].Version != set.After.TableVersion {
+			run(&tables, "schema", "show", "it", "--table", db+".spare")
+			if len(tables) != 1 || tables[0].Version != set.After.TableVersion {
 				t.Errorf("got the tables %+v, want version %d", tables, set.After.TableVersion)
 			}
 

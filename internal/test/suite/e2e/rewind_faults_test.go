@@ -117,7 +117,8 @@ func TestRewind_PurgedPosition(t *testing.T) {
 		r.commitAt(10, "INSERT INTO r.t VALUES (2, 2)")
 		r.server.Exec(r.t, logSignal("unread row"))
 		r.purge()
-		if r.patchTime(10, "successfully"); r.t.Failed() {
+		r.patchTime(10, "successfully")
+		if r.t.Failed() {
 			return
 		}
 		r.resume()

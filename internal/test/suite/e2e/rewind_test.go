@@ -128,7 +128,8 @@ func (r *rewindRig) drain() (changes []string) {
 			if err != nil || revision <= r.revision {
 				r.t.Errorf("revision %d follows %d: %v", revision, r.revision, err)
 			}
-			if r.revision, done = revision, key.ID == r.markers; key.ID > 0 {
+			r.revision, done = revision, key.ID == r.markers
+			if key.ID > 0 {
 				changes = append(changes, fmt.Sprintf("%s", change))
 			}
 		}

@@ -133,7 +133,8 @@ func TestSignals_SlowPatterns(t *testing.T) {
 		})
 		before = count()
 		r.restarts()
-		if r.expectStreaming(); count() != before {
+		r.expectStreaming()
+		if count() != before {
 			t.Errorf("a restart read the signal from %s again", channel)
 		}
 	}

@@ -39,7 +39,8 @@ func (c commandLine) start(args ...string) (_ *os.Process, expect func(code int,
 	return cmd.Process, func(code int, want string) {
 		c.t.Helper()
 		err := cmd.Wait()
-		if c.t.Logf("%q: %v\n%s", args, err, out); cmd.ProcessState.ExitCode() != code || !strings.Contains(out.String(), strings.ReplaceAll(want, "$d", c.db)) {
+		c.t.Logf("%q: %v\n%s", args, err, out)
+		if cmd.ProcessState.ExitCode() != code || !strings.Contains(out.String(), strings.ReplaceAll(want, "$d", c.db)) {
 			c.t.Errorf("want exit code %d and %q", code, want)
 		}
 	}

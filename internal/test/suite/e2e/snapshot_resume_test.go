@@ -70,7 +70,8 @@ func (r *resumeRig) swap(kind, first string) {
 		r.include("_t_.*")
 	}
 	r.startFromFile()
-	if r.include("t|_t_.*"); kind == "backfill" {
+	r.include("t|_t_.*")
+	if kind == "backfill" {
 		r.apply()
 	} else {
 		signal := r.expand(`{"type":"execute-snapshot","data":{"type":"` + kind + `","data-collections":["$d.t"]}}`)

@@ -109,7 +109,7 @@ func difference(want, got any, at string) string {
 		}
 		return ""
 	case float64: // a FLOAT is written with as few digits as tell it from others
-		if g, ok := got.(float64); ok && (w == g || float32(w) == float32(g) && !math.IsInf(float64(float32(w)), 0)) {
+		if g, ok := got.(float64); ok && (w == g || (float32(w) == float32(g) && !math.IsInf(float64(float32(w)), 0))) {
 			return ""
 		}
 	case string:

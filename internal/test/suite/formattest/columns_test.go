@@ -79,7 +79,8 @@ func (r *rig) columns(t *testing.T) {
 	}
 	t.Run("python", func(t *testing.T) {
 		read := r.python(t, tables...)
-		if compare(t, "Python", changes, read); len(read) != len(changes) {
+		compare(t, "Python", changes, read)
+		if len(read) != len(changes) {
 			t.Errorf("Python: %d records, want %d", len(read), len(changes))
 		}
 	})

@@ -83,7 +83,8 @@ func (r *rig) contractFormats(t *testing.T) {
 		props := avro(r.connector(name, db), r.registry.URL())
 		maps.DeleteFunc(props, func(k, _ string) bool { return strings.HasPrefix(k, "value.converter") })
 		for option, value := range options {
-			if props["value.converter"+option] = value; !strings.HasPrefix(name, "event") {
+			props["value.converter"+option] = value
+			if !strings.HasPrefix(name, "event") {
 				props["key.converter"+option] = value
 			}
 		}

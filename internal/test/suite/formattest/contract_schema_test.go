@@ -51,7 +51,8 @@ func TestContractSchema_ValidatesRecords(t *testing.T) {
 		maps.DeleteFunc(props, func(k, _ string) bool { return strings.Contains(k, ".converter") })
 		for option := range strings.FieldsSeq(options) {
 			k, v, _ := strings.Cut(option, "=")
-			if props["value.converter"+k] = v; !strings.HasPrefix(name, "event") {
+			props["value.converter"+k] = v
+			if !strings.HasPrefix(name, "event") {
 				props["key.converter"+k] = v
 			}
 		}

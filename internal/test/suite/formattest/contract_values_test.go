@@ -152,7 +152,7 @@ func (r *rig) contractValues(t *testing.T, version mysqltest.Version) {
 	mentions(t, string(events[2].Data["doc"]), `{\"a\": 2, \"b\": `)
 	for i, c := range cases {
 		field := func(event int) string { return string(events[event].Data[fmt.Sprint("c", i)]) }
-		if field(0) != field(1) || field(0) != field(2) || c.want != "" && field(0) != c.want {
+		if field(0) != field(1) || field(0) != field(2) || (c.want != "" && field(0) != c.want) {
 			t.Errorf("%+v\nsnapshot %s\n  insert %s\n  update %s", c, field(0), field(1), field(2))
 		}
 	}

@@ -66,7 +66,8 @@ func (f *fixture) addConnector(name, mode string, extra map[string]string) *read
 		"topic.prefix": name, "table.include.list": f.db + `\.t`, "topic.creation.default.max.message.bytes": "1000000",
 		"producer.override.compression.type": "lz4", "producer.override.transaction.timeout.ms": "60000", "cdcd.large.values": mode,
 	})
-	if b := f.bucket; mode == "store" {
+	b := f.bucket
+	if mode == "store" {
 		maps.Copy(props, map[string]string{
 			"cdcd.large.store.url": b.URL, "cdcd.large.store.endpoint": b.Endpoint, "cdcd.large.store.region": b.Region,
 			"cdcd.large.store.access.key.id": b.AccessKeyID, "cdcd.large.store.secret.access.key": b.SecretAccessKey,
@@ -131,7 +132,8 @@ func (r *reader) poll() {
 			r.verify(record.Value, record.Header("cdcd.reference"))
 		} else if index := record.Header("cdcd.chunk.index"); index != "" {
 			parts := append(open[record.Partition], record.Value) //nolint:gocritic // stored below
-			if open[record.Partition] = parts; index != fmt.Sprint(len(parts)-1) {
+			open[record.Partition] = parts
+			if index != fmt.Sprint(len(parts)-1) {
 				r.f.t.Fatalf("%s: part %s follows %d parts", r.topic, index, len(parts)-1)
 			}
 			if record.Header("cdcd.chunk.count") != fmt.Sprint(len(parts)) {

@@ -63,7 +63,8 @@ func testSmallRows(t *testing.T, f *fixture) {
 			}
 			return len(got) >= len(f.sizes)
 		})
-		if slices.Sort(got); want == nil {
+		slices.Sort(got)
+		if want == nil {
 			want = got
 		} else if !slices.Equal(got, want) {
 			t.Errorf("%s: the records differ from those without the option", r.connector)
@@ -118,7 +119,8 @@ func testTopicSettings(t *testing.T, f *fixture) {
 	f.awaitError(off, "cdcd.large.values")
 	f.awaitError(denied, "waiting for the store")
 	for r, want := range map[*reader]int{lowered: 2, recompressed: 1, threshold: 2} {
-		if r.awaitRows(); r.replaced != want {
+		r.awaitRows()
+		if r.replaced != want {
 			t.Errorf("%s replaced %d values, want %d", r.connector, r.replaced, want)
 		}
 	}
@@ -133,7 +135,8 @@ func testStalledStore(t *testing.T, f *fixture) {
 	f.s3.Pause()
 	f.insert(append(slices.Repeat([]int{100_000}, 20), 2*mb)...)
 	f.awaitError(r, "waiting for the store of large values: the Kafka transaction timed out")
-	if r.poll(); len(r.seen) > 0 {
+	r.poll()
+	if len(r.seen) > 0 {
 		t.Errorf("%d rows of the aborted transaction are visible", len(r.seen))
 	}
 	f.s3.Resume()
@@ -157,7 +160,8 @@ func testSplit(t *testing.T, f *fixture) {
 	f.Until(time.Minute, "the first rows are committed", func() bool { r.poll(); return len(r.seen) > 0 })
 	f.Kill()
 	f.Start()
-	if r.awaitRows(); len(splits) < 3 {
+	r.awaitRows()
+	if len(splits) < 3 {
 		t.Errorf("the transaction has %d splits", len(splits))
 	}
 }
@@ -182,7 +186,8 @@ func testQuota(t *testing.T, f *fixture) {
 	f.Ready()
 	f.insert(30 * mb)
 	reason := f.AwaitFailure(3*time.Minute, r.connector)
-	if t.Log(reason); !strings.Contains(reason, "timed out at a large value") || !strings.Contains(reason, "after position") {
+	t.Log(reason)
+	if !strings.Contains(reason, "timed out at a large value") || !strings.Contains(reason, "after position") {
 		t.Error("the error does not name the value")
 	}
 }

@@ -94,7 +94,8 @@ func testIdleExport(p *pipeline) {
 		p.t.Errorf("%s returned %v:\n%s", ignore, err, out)
 	}
 	p.deleteSource()
-	if p.move(toCdcd); !strings.Contains(p.output, "duplicates  none") {
+	p.move(toCdcd)
+	if !strings.Contains(p.output, "duplicates  none") {
 		p.t.Error("the move announced duplicates")
 	}
 	p.checkTopics()

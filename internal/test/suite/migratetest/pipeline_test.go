@@ -185,7 +185,7 @@ func (p *pipeline) checkTopics() {
 		id := r.After["id"]
 		keys[key], versions[r.Source.Version] = true, true
 		for name, value := range r.After {
-			if len(r.After) != 2 || name != "id" && value != name {
+			if len(r.After) != 2 || (name != "id" && value != name) {
 				p.t.Fatalf("wrong columns: %v", r.After)
 			}
 		}

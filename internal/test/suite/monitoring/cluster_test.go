@@ -141,7 +141,7 @@ func checkExposition(t *testing.T, d *daemontest.Daemon) {
 		t.Fatalf("/metrics: %d %s", code, body)
 	}
 	out, err := promtest.Promtool(t, body, "check", "metrics")
-	if camelCaseFinding.ReplaceAllString(out, "") != "" || err != nil && out == "" {
+	if camelCaseFinding.ReplaceAllString(out, "") != "" || (err != nil && out == "") {
 		t.Errorf("promtool check metrics: %v\n%s", err, out)
 	}
 }

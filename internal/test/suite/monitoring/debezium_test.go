@@ -61,7 +61,8 @@ func (r *rig) awaitDebeziumAlerts(want ...string) {
 		for _, s := range samples {
 			got = append(got, s.Labels["alertname"])
 		}
-		if slices.Sort(got); err == nil && !slices.Equal(got, want) {
+		slices.Sort(got)
+		if err == nil && !slices.Equal(got, want) {
 			return fmt.Errorf("firing alerts: %q", got)
 		}
 		return err

@@ -89,7 +89,8 @@ func TestCompose_FilesLoadAndDoNotCollide(t *testing.T) {
 	single, node := load("cdcd"), load("n1")
 	unique("cluster.name", single.Cluster.Name, node.Cluster.Name)
 	for id := range node.Cluster.Peers {
-		if node.Node.ID = id; !reflect.DeepEqual(node, load(id)) {
+		node.Node.ID = id
+		if !reflect.DeepEqual(node, load(id)) {
 			t.Errorf("%s must have the configuration of n1, with its own node.id", id)
 		}
 	}

@@ -71,7 +71,8 @@ func testReplica(t *testing.T) {
 	source.Exec(t, "CREATE DATABASE d")
 	replica.CatchUp(t, source)
 	var got string
-	if err := replica.DB(t).QueryRow("SELECT CONCAT(@@server_id, ' ', @@super_read_only)").Scan(&got); got != "3 1" {
+	err := replica.DB(t).QueryRow("SELECT CONCAT(@@server_id, ' ', @@super_read_only)").Scan(&got)
+	if got != "3 1" {
 		t.Errorf("server_id and super_read_only are %q, want 3 1: %v", got, err)
 	}
 }

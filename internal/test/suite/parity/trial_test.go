@@ -59,7 +59,8 @@ func (c *trial) compare() {
 		c.t.Fatalf("Debezium's task has %s: %s", s.State, s.Trace)
 	}
 	d.Stop()
-	if c.judge(want, got); !c.t.Failed() && c.differs == "" && c.live == "" && os.Getenv("CDCD_PARITY_KEEP") != "" {
+	c.judge(want, got)
+	if !c.t.Failed() && c.differs == "" && c.live == "" && os.Getenv("CDCD_PARITY_KEEP") != "" {
 		c.keep(file, start, want)
 	}
 }
@@ -225,7 +226,7 @@ func (c *trial) settle(d *daemontest.Daemon) (want, got []golden.Record) {
 			want, got, since = w, g, time.Now()
 		}
 		//nolint:forbidigo // a case has no last record to wait for, and the two counts may differ
-		return time.Since(since) > still && (len(want) > 0 && len(want) == len(got) || time.Since(began) > hope)
+		return time.Since(since) > still && ((len(want) > 0 && len(want) == len(got)) || time.Since(began) > hope)
 	})
 	return want, got
 }

@@ -126,7 +126,7 @@ func (r *reader) try(example string, want []string) {
 	wait.Within(wait.Timeout, func() bool {
 		out, ok = run()
 		missing = lacking(out, want)
-		return ok && missing == "" || !readOnly
+		return (ok && missing == "") || !readOnly
 	})
 	if !ok || missing != "" {
 		r.t.Fatalf("%s\nfailed, or did not print %q:\n%s", example, missing, out)

@@ -104,7 +104,7 @@ func children(v any) (inner map[string]any, store func(in map[string]any, key st
 
 func (r rule) change(in map[string]any, key string) {
 	v, there := in[key]
-	if _, beside := in[r.Beside]; !there || r.Beside != "" && !beside {
+	if _, beside := in[r.Beside]; !there || (r.Beside != "" && !beside) {
 		return
 	}
 	text, isText := v.(string)

@@ -85,7 +85,8 @@ func traceless(v any) any {
 	case map[string]any:
 		out := map[string]any{}
 		for name, one := range v {
-			if out[name] = traceless(one); name == "trace" {
+			out[name] = traceless(one)
+			if name == "trace" {
 				out[name] = "TRACE"
 			}
 		}

@@ -145,7 +145,7 @@ func (p *player) step(i int, s step) {
 		got.Body = want.Body
 	}
 	got = own(got)
-	if want.Status == http.StatusBadRequest && want.Body == nil || strings.HasPrefix(want.Headers["Content-Type"], "text/html") {
+	if (want.Status == http.StatusBadRequest && want.Body == nil) || strings.HasPrefix(want.Headers["Content-Type"], "text/html") {
 		want.Headers, got.Headers, want.Body, got.Body = nil, nil, nil, nil // the web server's own page
 	}
 	got.Body, want.Body = shared(got.Body, want.Body)

@@ -81,7 +81,7 @@ func describeSnapshot(w *world, args arguments) (data string, o obligation) {
 func requestSnapshot(w *world, args arguments) {
 	for range 50 {
 		status := w.cluster.status()
-		if status.Reason() != nil || status.Phase != connector.Starting && !hasInitialSnapshot(status.State) {
+		if status.Reason() != nil || (status.Phase != connector.Starting && !hasInitialSnapshot(status.State)) {
 			break
 		}
 		virtual.Sleep(300 * time.Millisecond)

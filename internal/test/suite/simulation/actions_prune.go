@@ -65,7 +65,8 @@ func (s *store) PruneTables(ctx context.Context, c offsets.PruneTables) error {
 		if err := s.raft.apply(c); err != nil {
 			return err
 		}
-		if s.raft.trace.count("effect", "pruned"); !reflect.DeepEqual(before, describeFloor()) {
+		s.raft.trace.count("effect", "pruned")
+		if !reflect.DeepEqual(before, describeFloor()) {
 			s.raft.trace.violate("pruned a needed definition", "version %d has changed", c.Floor)
 		}
 		if s.node != "" && !s.raft.trace.occurred("action", "purge", "expire", "restore", "failover", "reload-replica") {
@@ -77,7 +78,8 @@ func (s *store) PruneTables(ctx context.Context, c offsets.PruneTables) error {
 
 // pruneDeleted does the leader's work after a deletion.
 func (c *cluster) pruneDeleted(ctx context.Context) {
-	if stored := c.raft.stored(); c.raft.level() >= offsets.Level4 {
+	stored := c.raft.stored()
+	if c.raft.level() >= offsets.Level4 {
 		s := &store{raft: c.raft, session: offsets.SessionID(stored.Session), crashed: &c.owner().crashed}
 		_, _ = prune.History{Connector: connectorName, Store: s, Key: c.key}.PruneDeleted(ctx, stored.State, s.session) // raft may be unavailable
 	}

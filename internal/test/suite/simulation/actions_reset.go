@@ -36,7 +36,8 @@ func seekPosition(w *world, args arguments) {
 func signalPosition(w *world, args arguments) {
 	o := w.journal.recent(args.number(0))
 	data := fmt.Sprintf(`{"gtid_set": %q}`, o.position)
-	if file, offset, _ := strings.Cut(o.position, ":"); !w.db.gtids {
+	file, offset, _ := strings.Cut(o.position, ":")
+	if !w.db.gtids {
 		data = fmt.Sprintf(`{"binlog_filename": %q, "binlog_position": %s}`, file, offset)
 	}
 	if w.cluster.status().Phase != connector.Running { // the signal would be refused
@@ -98,7 +99,8 @@ func enableWatermarks(w *world) bool {
 // defineTable sets the definition that a table had in a transaction.
 func defineTable(w *world, table, transaction string) {
 	o := w.journal.find(func(o operation) bool { return w.db.contains(o.position, transaction) })
-	if restored := stamp(w.ledger.restored.Load()); !w.db.gtids && w.trace.occurred("effect", startedOver) {
+	restored := stamp(w.ledger.restored.Load())
+	if !w.db.gtids && w.trace.occurred("effect", startedOver) {
 		o = w.journal.find(func(o operation) bool { return o.stamp >= restored && w.db.contains(o.position, transaction) })
 	}
 	if o.definitions[table] == "" && w.ledger.firstUndone() != 0 && (!w.db.contains(o.position, transaction) || o.stamp >= w.ledger.firstUndone()) { // a restore has undone the transaction

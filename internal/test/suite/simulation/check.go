@@ -47,7 +47,8 @@ func (c rowCheck) withoutLaterDefaults() []record {
 		}
 		for _, ch := range c.history {
 			read := ch.row
-			if read.Note = r.after.Note; read == r.after && ch.stamp < altered {
+			read.Note = r.after.Note
+			if read == r.after && ch.stamp < altered {
 				records[i].after = ch.row
 			}
 		}

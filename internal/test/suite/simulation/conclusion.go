@@ -49,7 +49,8 @@ func followSteps(w *world) bool {
 		check(w.cluster.owner().manager.Marks(connectorName).Flush(w.ctx))
 		tables := listRemedied(w, remedy)
 		for _, table := range tables {
-			if w.trace.count("remedy", string(remedy)); remedy == mark.ByRestart {
+			w.trace.count("remedy", string(remedy))
+			if remedy == mark.ByRestart {
 				w.play([]step{{action: "resume"}})
 			} else if !hasKeylessRecords(w, w.cluster.settings.changeTopic(table)) && !w.ledger.wasTouched(table, []string{"alter-key"}) {
 				w.trace.violate("rebuild without a cause", "%+v", w.cluster.raft.marks())

@@ -30,7 +30,8 @@ func TestCoverage(t *testing.T) {
 		var covered, total int
 		for _, block := range regexp.MustCompile(`(?m)^cdcd/`+pattern+`\.go:\S+ (\d+) (\d+)$`).FindAllStringSubmatch(blocks, -1) {
 			statements := must(strconv.Atoi(block[1]))
-			if total += statements; block[2] != "0" {
+			total += statements
+			if block[2] != "0" {
 				covered += statements
 			}
 		}

@@ -40,7 +40,8 @@ func startDatabase(start backend, network *simnet.Network, s settings, onError f
 		d.servers[i].SetCommitDelay(must(time.ParseDuration(s["visibility"])))
 		return d.servers[i]
 	}
-	if primary := add(); s.hasReplica() {
+	primary := add()
+	if s.hasReplica() {
 		add().follow(primary)
 	}
 	return d

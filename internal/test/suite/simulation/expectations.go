@@ -47,7 +47,8 @@ func expectEqual(w *world, args arguments) {
 			continue
 		}
 		for id, c := range rowChecks(w, topic, table) {
-			if compared++; c.compareLast() != nil {
+			compared++
+			if c.compareLast() != nil {
 				w.trace.violate("expectation", "topic %s differs at key %d: %s", topic, id-firstID, c)
 			}
 		}
@@ -70,7 +71,8 @@ func awaitWait(w *world, args arguments) {
 		list := listVerifications(w)
 		return list.Waiting > 0 && strings.Contains(list.Problem, args[0])
 	}
-	if pollUntil(time.Second, waits); !waits() {
+	pollUntil(time.Second, waits)
+	if !waits() {
 		w.trace.violate("expectation", "the verifications are %+v, want a wait because of %q", listVerifications(w), args[0])
 	}
 }
@@ -149,7 +151,8 @@ func summarizeOperations(records []record) string {
 	var runs []string
 	length := 0
 	for i, r := range records {
-		if length++; i+1 == len(records) || records[i+1].op != r.op {
+		length++
+		if i+1 == len(records) || records[i+1].op != r.op {
 			runs, length = append(runs, fmt.Sprint(length, r.op)), 0
 		}
 	}

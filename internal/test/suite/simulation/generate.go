@@ -70,7 +70,8 @@ func insertAction(r *rand.Rand, steps []step, a action, drawWait func() time.Dur
 	var args arguments
 	for at := 0; ; at += 1 + r.IntN(min(len(steps)-at, 7)) {
 		args = drawArguments(r, a, args)
-		if steps = slices.Insert(steps, at, step{drawWait(), a.name, args}); a.then == nil {
+		steps = slices.Insert(steps, at, step{drawWait(), a.name, args})
+		if a.then == nil {
 			return steps
 		}
 		a, _ = findAction(pick(r, a.then...))

@@ -21,7 +21,8 @@ func newEntry(message string, fields ...zap.Field) entry {
 	var text strings.Builder
 	text.WriteString(message)
 	for _, f := range fields {
-		if f.AddTo(encoder); f.Key != "" {
+		f.AddTo(encoder)
+		if f.Key != "" {
 			fmt.Fprintf(&text, " %s=%v", f.Key, encoder.Fields[f.Key])
 		}
 	}

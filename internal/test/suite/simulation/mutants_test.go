@@ -60,7 +60,8 @@ func TestMutants_RepairRules(t *testing.T) {
 			overlay := must(mutant.Overlay(must(filepath.Abs("../../../..")), t.TempDir(), bug))
 			out, _ := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-run=^TestKept$/^repair-", "-count=1", "-overlay", overlay).CombinedOutput()
 			failed := regexp.MustCompile(`--- FAIL: TestKept/(\S+)`).FindAllString(string(out), -1)
-			if t.Log(failed); failed == nil {
+			t.Log(failed)
+			if failed == nil {
 				t.Errorf("no scenario fails:\n%s", out)
 			}
 		})

@@ -71,7 +71,8 @@ func (o *observer) onLog(source string, e entry) {
 	o.mu.Unlock()
 	o.trace.printf("%s: %s", source, e.text)
 	o.trace.checkNoRowValues("the log", e.text)
-	if cause := e.field("error"); e.message == "connector failed" {
+	cause := e.field("error")
+	if e.message == "connector failed" {
 		if _, ok := explainStop(o.trace, cause); !ok {
 			o.trace.violate("failure without a cause", "%s", e.text)
 		}
@@ -97,7 +98,7 @@ func (o *observer) hasStartedOver(e entry) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	stored := o.discards && e.message == "starting with the current table definitions"
-	o.discards = o.discards && !stored || strings.Contains(e.text, newSnapshotWarning)
+	o.discards = (o.discards && !stored) || strings.Contains(e.text, newSnapshotWarning)
 	return stored || e.message == "reset to now"
 }
 
@@ -170,7 +171,7 @@ func (o *observer) onSession(stored event.State) func(event.State) {
 	began, now := time.Now(), o.ledger.journal.stamp()
 	o.ledger.progress.store(stored, o.ledger.firstUndone() != 0)
 	o.ledger.renewRestartWarnings(began)
-	if hasInitialSnapshot(stored) || stored.Position.IsZero() && len(o.starts) > 1 {
+	if hasInitialSnapshot(stored) || (stored.Position.IsZero() && len(o.starts) > 1) {
 		o.trace.count("snapshot", "resumed")
 	}
 	if stored.Position.IsZero() && s["snapshot"] == "no_data" && o.ledger.mayLackPosition() {

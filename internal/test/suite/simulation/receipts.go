@@ -41,7 +41,8 @@ func auditReceipt(w *world, o obligation, checks map[int64]rowCheck) {
 		if last := lastOf(c.history); last.stamp > setupStamp || !last.row.exists() || id < o.minID || slices.ContainsFunc(c.history, func(ch change) bool { return ch.undone }) {
 			continue
 		}
-		if w.trace.count("snapshot", "complete receipt"); !slices.ContainsFunc(c.records, inTime) {
+		w.trace.count("snapshot", "complete receipt")
+		if !slices.ContainsFunc(c.records, inTime) {
 			w.trace.violate("false receipt", "%s is complete without key %d of topic %s: %s", o.signal, id-firstID, o.topic, c)
 		}
 	}

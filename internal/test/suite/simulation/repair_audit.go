@@ -46,7 +46,7 @@ func finishRepairs(w *world, since time.Time) bool {
 		approveRepairs(w)
 		list := listVerifications(w)
 		isDue := func(v status.Verification) bool {
-			return v.Queued || v.Wait != nil || list.IntervalSeconds > 0 && v.Time.Before(since.Add(verifyInterval/2))
+			return v.Queued || v.Wait != nil || (list.IntervalSeconds > 0 && v.Time.Before(since.Add(verifyInterval/2)))
 		}
 		if list.Outputs != nil && !slices.ContainsFunc(list.Outputs, isDue) && (list.Running == nil || list.IntervalSeconds > 0) {
 			return true

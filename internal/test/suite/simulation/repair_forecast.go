@@ -25,8 +25,8 @@ type forecast struct {
 func forecastRepair(w *world, topic, table string) forecast {
 	s := w.cluster.settings
 	f := forecast{
-		omitsRows: topic != contractTopic && w.trace.occurred("option", "snapshot=no_data", "snapshot=recovery") ||
-			!w.repairs.manual.Load() && w.trace.occurred("action", "dismiss", "stop-snapshot"),
+		omitsRows: (topic != contractTopic && w.trace.occurred("option", "snapshot=no_data", "snapshot=recovery")) ||
+			(!w.repairs.manual.Load() && w.trace.occurred("action", "dismiss", "stop-snapshot")),
 		keepsKeys: s.keepsKeys(table),
 	}
 	f.keepsHidden = f.keepsKeys && w.ledger.wasTouched(table, []string{"hiding-edited"}) && listDifferences(w, topic, table)&extra != 0
@@ -36,7 +36,7 @@ func forecastRepair(w *world, topic, table string) forecast {
 		f.refusal = "no table"
 	case !w.journal.hasKey(table):
 		f.refusal = "no key"
-	case (s["drops"] == "updates" || s["drops"] == "filtered" && s.isFiltered(topic)) && topic != contractTopic:
+	case (s["drops"] == "updates" || (s["drops"] == "filtered" && s.isFiltered(topic))) && topic != contractTopic:
 		f.refusal = "skipped updates"
 	case (w.ledger.mayBeUnknown(table) || w.trace.occurred("option", "captured-ddl=on")) && isUnknown(w, table):
 		f.refusal = "unknown definition"
@@ -120,7 +120,7 @@ func hadOmittedRow(w *world, topic, table string, at time.Time) bool {
 		}
 		first := c.records[0]
 		repaired := slices.ContainsFunc(repairs, func(r repairWrite) bool { return r.topic == topic && r.id == id && r.record.offset == first.offset })
-		if first.before.exists() || first.op == "r" && !repaired {
+		if first.before.exists() || (first.op == "r" && !repaired) {
 			return true
 		}
 	}

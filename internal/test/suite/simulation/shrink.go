@@ -41,7 +41,8 @@ func shrinkOptions(s scenario, fails func(scenario) bool) scenario {
 func shrinkWaits(s scenario, fails func(scenario) bool) scenario {
 	for i := range s.steps {
 		rounder := scenario{s.settings, slices.Clone(s.steps)}
-		if rounder.steps[i].wait = time.Second; s.steps[i].wait != time.Second && fails(rounder) {
+		rounder.steps[i].wait = time.Second
+		if s.steps[i].wait != time.Second && fails(rounder) {
 			s = rounder
 		}
 	}

@@ -114,7 +114,8 @@ func (w *workload) metric(d *daemontest.Daemon, metric string) (value float64) {
 // measureState returns the size that compaction leaves of the state topic.
 func (w *workload) measureState() (bytes int) {
 	for _, r := range w.read(w.state) {
-		if w.stateBytes[string(r.Key)] = len(r.Key) + len(r.Value); r.Value == nil {
+		w.stateBytes[string(r.Key)] = len(r.Key) + len(r.Value)
+		if r.Value == nil {
 			delete(w.stateBytes, string(r.Key))
 		}
 	}

@@ -29,7 +29,8 @@ func TestMixedCluster_PrunesOnlyAfterFinalize(t *testing.T) {
 		n.Kill()
 		n.Use("")
 		n.Start()
-		if c.Ready(); n == first {
+		c.Ready()
+		if n == first {
 			c.moveTo(first)
 			time.Sleep(1500 * time.Millisecond) //nolint:forbidigo // a session would prune after a second
 			c.moveTo(c.Nodes[1])
@@ -46,13 +47,15 @@ func TestMixedCluster_PrunesOnlyAfterFinalize(t *testing.T) {
 
 	// A deletion does not wait for a purge.
 	c.churn("scratch", 50)
-	if c.sync(); !hasScratch() {
+	c.sync()
+	if !hasScratch() {
 		t.Fatal("the history lacks a table that the binlog has")
 	}
 	first.Do(http.MethodDelete, "/connectors/"+name)
 	c.Until(time.Minute, "the deletion prunes the history", func() bool { return strings.Contains(c.Leader().Log.String(), "of a deleted connector") })
 	c.edit()
-	if c.sync(); hasScratch() {
+	c.sync()
+	if hasScratch() {
 		t.Error("the re-created connector has the whole history")
 	}
 }

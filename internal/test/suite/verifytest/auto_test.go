@@ -123,12 +123,13 @@ func TestAuto_GuardsDeletes(t *testing.T) {
 	wantVerdict(t, f.post(name, "", "")["limited"], repair.Different, 0)
 	results := f.post(name, "", `{"repair":true}`)
 	wantWait(t, results["emptied"], "the table is empty", 5)
-	if wantVerdict(t, results["retained"], repair.Repaired, 1); results["retained"].Retained != 1 {
+	wantVerdict(t, results["retained"], repair.Repaired, 1)
+	if results["retained"].Retained != 1 {
 		t.Errorf("got %+v, want one retained key", results["retained"])
 	}
 	wantVerdict(t, results["limited"], repair.Repaired, 8)
 	for table, records := range map[string]int{"emptied": 5, "retained": 6, "shared": 6, "foreign_value": 6} {
-		if got := f.countRecords(name, table); got != records || table > "f" && table != "retained" && !strings.Contains(results[table].Reason, "another producer") {
+		if got := f.countRecords(name, table); got != records || (table > "f" && table != "retained" && !strings.Contains(results[table].Reason, "another producer")) {
 			t.Errorf("%s has %d records, want %d: %+v", table, got, records, results[table])
 		}
 	}
@@ -325,7 +326,8 @@ func TestAuto_OmittedRowsAreNotPublished(t *testing.T) {
 	f.Connector(name, f.properties(name, nil))
 	f.start()
 	result := f.post(name, "", `{"repair":true}`)["t"]
-	if wantVerdict(t, result, repair.Equal, 0); result.Absent != 4 || f.countRecords(name, "t") != 1 {
+	wantVerdict(t, result, repair.Equal, 0)
+	if result.Absent != 4 || f.countRecords(name, "t") != 1 {
 		t.Errorf("the omitted rows were published or not counted: %+v", result)
 	}
 }

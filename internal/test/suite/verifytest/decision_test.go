@@ -43,7 +43,8 @@ func TestAuto_CascadeAfterHarmlessDDL(t *testing.T) {
 	r.exec("FLUSH LOCAL TABLE_STATISTICS")
 	r.verify(name, r.db+".child").want(0)
 	read, err := strconv.Atoi(r.query("SELECT ROWS_READ FROM information_schema.TABLE_STATISTICS WHERE TABLE_NAME = 'child'")[0][0])
-	if check(t, err); read < rows-1 || read > rows+rows/100 {
+	check(t, err)
+	if read < rows-1 || read > rows+rows/100 {
 		t.Errorf("the verification read %d rows of %d", read, rows-1)
 	}
 	t.Logf("the verification read %d rows of %d", read, rows-1)

@@ -108,7 +108,8 @@ func (f *fixture) properties(name string, extra map[string]string) map[string]st
 		"topic.prefix": name, "snapshot.mode": "initial",
 	})
 	for name, value := range extra {
-		if props[name] = value; value == "" {
+		props[name] = value
+		if value == "" {
 			delete(props, name)
 		}
 	}

@@ -124,11 +124,13 @@ func compactRecords(t *testing.T, records []kafkatest.Record, op string) (rows m
 			After map[string]any
 			Op    string
 		}
-		if delete(rows, string(r.Key)); r.Value != nil {
+		delete(rows, string(r.Key))
+		if r.Value != nil {
 			decoder := json.NewDecoder(bytes.NewReader(r.Value))
 			decoder.UseNumber()
 			check(t, decoder.Decode(&change))
-			if rows[string(r.Key)] = change.After; op == "" || change.Op == op {
+			rows[string(r.Key)] = change.After
+			if op == "" || change.Op == op {
 				count++
 			}
 		}
@@ -162,7 +164,7 @@ func (f *fixture) compareWithSelect(topic string, table typedTable, op string) {
 	for _, row := range stored {
 		for i, c := range table.columns {
 			got, ok := byID[json.Number(row[0].String)][fmt.Sprint("c", i)]
-			if want := row[i+1]; !ok || (got != nil) != want.Valid || want.Valid && !isSelected(c, got, want.String) {
+			if want := row[i+1]; !ok || (got != nil) != want.Valid || (want.Valid && !isSelected(c, got, want.String)) {
 				f.t.Fatalf("%s, op %q, id %s, %s: got %.200v, want %.200q", topic, op, row[0].String, c.definition, got, want.String)
 			}
 		}
@@ -209,7 +211,7 @@ func isSelected(c typedColumn, got any, want string) bool {
 		return got == base64.StdEncoding.EncodeToString([]byte(want))
 	case "POINT", "GEOMETRY":
 		fields, srid := got.(map[string]any), binary.LittleEndian.Uint32([]byte(want))
-		return fields["wkb"] == base64.StdEncoding.EncodeToString([]byte(want[4:])) && (srid == 0 && fields["srid"] == nil || parse(fields["srid"], 64) == float64(srid))
+		return fields["wkb"] == base64.StdEncoding.EncodeToString([]byte(want[4:])) && ((srid == 0 && fields["srid"] == nil) || parse(fields["srid"], 64) == float64(srid))
 	case "VECTOR":
 		var stored []byte
 		for _, item := range got.([]any) {

@@ -49,7 +49,8 @@ func TestMarks_TopicOfTwoConnectors(t *testing.T) {
 	refusal := "connector " + other + " also writes to topic " + f.topic(name, "truncated")
 	for _, flags := range [][]string{nil, {"--repair", "--yes"}} {
 		c := f.command(append(flags, name, f.db+".truncated", "--marked")...).wait().wantCode(1)
-		if c.wantOutput("cannot repair every key", "remains: "+refusal, "cdcd marks dismiss"); strings.Contains(c.output(), "--repair") {
+		c.wantOutput("cannot repair every key", "remains: "+refusal, "cdcd marks dismiss")
+		if strings.Contains(c.output(), "--repair") {
 			t.Errorf("the output advises a repair: %s", c.output())
 		}
 		if strings.Contains(c.output(), "will reread") || strings.Contains(c.output(), "rejected the request") {

@@ -85,10 +85,12 @@ func TestMarks_SurviveKillUntilRepair(t *testing.T) {
 				r.mustRun("cdcd connectors pause " + r.name)
 			}
 
-			if r.Kill(); v.afterKill != nil {
+			r.Kill()
+			if v.afterKill != nil {
 				v.afterKill(r)
 			}
-			if r.Start(); v.paused {
+			r.Start()
+			if v.paused {
 				r.AwaitMarks(r.name, marks...)
 				r.verify(r.name, "--marked").want(2).wantOutput("paused")
 				r.mustRun("cdcd connectors resume " + r.name)

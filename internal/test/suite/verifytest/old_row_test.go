@@ -25,14 +25,16 @@ func (f *fixture) wantOldRows(topic string, table typedTable, exact bool) {
 		if r.Value == nil {
 			continue
 		}
-		if check(f.t, json.Unmarshal(r.Value, &c)); c.Payload != nil {
+		check(f.t, json.Unmarshal(r.Value, &c))
+		if c.Payload != nil {
 			c = *c.Payload
 		}
 		if c.Op == "" {
 			c.Before, c.After = c.Previous, c.Data
 		}
 		old := last[string(r.Key)]
-		if last[string(r.Key)] = c; c.Before == nil || c.After != nil || old.Op == "r" && !exact {
+		last[string(r.Key)] = c
+		if c.Before == nil || c.After != nil || (old.Op == "r" && !exact) {
 			continue
 		}
 		deletes++

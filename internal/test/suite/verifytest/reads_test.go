@@ -146,7 +146,7 @@ func TestRepair_InvalidDateInKey(t *testing.T) {
 	f.execUnlogged(mode, "DELETE FROM t WHERE id = 1 OR YEAR(day) = 2001", "UPDATE t SET n = 1 WHERE id IN (2, 4)", "UPDATE t SET day = '2024-00-07' WHERE id = 3")
 	f.verify("--repair", "--yes").want(0)
 	for _, r := range f.kafka.Consume(t, f.topic(f.names[0], "t")) {
-		if key := string(r.Key); r.Value == nil && key != `{"day":0,"id":1}` && key != `{"day":978307200000,"id":5}` || strings.Contains(key, "978307200000") && strings.Contains(string(r.Value), `"after":{"day":0`) {
+		if key := string(r.Key); (r.Value == nil && key != `{"day":0,"id":1}` && key != `{"day":978307200000,"id":5}`) || (strings.Contains(key, "978307200000") && strings.Contains(string(r.Value), `"after":{"day":0`)) {
 			t.Errorf("the repair wrote %s for key %s", r.Value, key)
 		}
 	}

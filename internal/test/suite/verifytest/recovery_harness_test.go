@@ -125,7 +125,8 @@ func startRecovery(t *testing.T, s setup, props map[string]string) *recovery {
 		r.start()
 	}
 	r.publish()
-	if r.since = time.Now(); r.server.Flavor == mysqltest.MariaDB || daemontest.Everything() { // its server may be new
+	r.since = time.Now()
+	if r.server.Flavor == mysqltest.MariaDB || daemontest.Everything() { // its server may be new
 		r.markTime()
 	}
 	return r
@@ -209,7 +210,8 @@ func (r *recovery) readTopic() topicContent {
 			check(r.t, json.Unmarshal(record.Value, &value))
 		}
 		apply := func(rows map[int]int) {
-			if delete(rows, key.ID); value.After != nil {
+			delete(rows, key.ID)
+			if value.After != nil {
 				rows[key.ID] = value.After.V
 			}
 		}
@@ -324,7 +326,8 @@ func (r *recovery) checkAdvice(failed daemontest.Placement, anchor string, proce
 	}
 	for _, m := range advisedReset.FindAllStringSubmatch(message, -1) {
 		kind := resetKind(m[1] + m[2])
-		if advised = append(advised, kind); !slices.Contains(linked, kind) {
+		advised = append(advised, kind)
+		if !slices.Contains(linked, kind) {
 			r.t.Errorf("the error advises --to %s, but the runbook does not: %s", kind, remedy.Text)
 		}
 		if m[1] != "" {
@@ -383,7 +386,8 @@ func (r *recovery) replaceExamples(words []string) []string {
 	examples := strings.NewReplacer(pairs...)
 	words = slices.Clone(words)
 	for i, word := range words {
-		switch words[i] = examples.Replace(word); {
+		words[i] = examples.Replace(word)
+		switch {
 		case i == 0 || words[i-1] != "--to":
 		case resetKind(word) == "TIME":
 			words[i] = r.since.Format(time.RFC3339Nano)

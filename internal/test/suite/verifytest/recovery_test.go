@@ -229,7 +229,7 @@ func (s scenario) followGuide(r *recovery, procedures map[string][]step) {
 		}
 	}
 	code, out := r.follow(steps[last:last+1], true)
-	if (code == 0) != (s.dismissed == nil) || s.cleared != "" && !strings.Contains(out, fmt.Sprintf("cleared mark %q", s.cleared)) {
+	if (code == 0) != (s.dismissed == nil) || (s.cleared != "" && !strings.Contains(out, fmt.Sprintf("cleared mark %q", s.cleared))) {
 		r.t.Fatalf("exit code %d; want the mark %q cleared, and %q kept: %s", code, s.cleared, s.dismissed, out)
 	}
 	if s.dismissed != nil {
@@ -267,7 +267,8 @@ func (r *recovery) createCopy(topic string, records []kafkatest.Record) {
 func switchToMirror(withState bool) func(*recovery) {
 	return func(r *recovery) {
 		copies := map[string][]kafkatest.Record{r.dataTopic(): r.kafka.Consume(r.t, r.dataTopic())}
-		if r.publish(); withState {
+		r.publish()
+		if withState {
 			copies[r.stateTopic()] = r.kafka.Consume(r.t, r.stateTopic())
 		}
 		r.publish()
@@ -504,7 +505,8 @@ func failOver(list bool) func(*recovery) {
 		r.exec("INSERT INTO orders (id, v) VALUES (1, 1)", "DELETE FROM orders WHERE id = 10")
 		r.awaitEqual()
 		r.stop()
-		if r.server = replica; list {
+		r.server = replica
+		if list {
 			r.props["database.hostname"] = fmt.Sprintf("%s,%s", daemontest.Address(r.t), replica.Addr())
 		}
 		r.reconfigure(nil)

@@ -27,7 +27,8 @@ func TestRepair_FailureReportsUnrepairedTopics(t *testing.T) {
 	f.execUnlogged("DELETE FROM early WHERE id = 1", "DELETE FROM items WHERE id = 1")
 	wantFailure := func(c *command, parts ...string) {
 		t.Helper()
-		if c.wantCode(2).wantOutput(parts...); strings.Contains(c.output(), "--repair") {
+		c.wantCode(2).wantOutput(parts...)
+		if strings.Contains(c.output(), "--repair") {
 			t.Errorf("the output advises a flag that was given: %s", c.output())
 		}
 	}

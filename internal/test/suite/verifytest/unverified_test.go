@@ -48,7 +48,8 @@ func TestUnverified_EndsOrBecomesMark(t *testing.T) {
 
 	f.command(manual, "--marked").wait().wantCode(0).wantOutput("no marked topics")
 	c := f.command(manual, "--unverified").wait()
-	if c.wantOutput("equal is no longer unverified", f.db+".changed --marked --repair", "--marked instead of --unverified"); strings.Contains(c.output(), ".clean") {
+	c.wantOutput("equal is no longer unverified", f.db+".changed --marked --repair", "--marked instead of --unverified")
+	if strings.Contains(c.output(), ".clean") {
 		t.Errorf("the command compared a clean topic: %s", c.output())
 	}
 	if list := f.AwaitMarks(manual, "changed verify"); len(list.Unverified) > 0 {

@@ -86,7 +86,7 @@ func EscapeName(name string) string {
 
 // IsWordByte reports whether ch is an ASCII letter, a digit or an underscore.
 func IsWordByte(ch byte) bool {
-	return 'a' <= ch && ch <= 'z' || 'A' <= ch && ch <= 'Z' || '0' <= ch && ch <= '9' || ch == '_'
+	return ('a' <= ch && ch <= 'z') || ('A' <= ch && ch <= 'Z') || ('0' <= ch && ch <= '9') || ch == '_'
 }
 
 // AppendComma appends the comma that precedes item i of a list, unless it is the first.

@@ -111,7 +111,8 @@ func (s *state) disconnect() {
 // abandonRequests discards the replies in flight. Unhandled requests can still reach the broker.
 func (s *state) abandonRequests() {
 	for _, q := range s.requests[:s.inFlight] {
-		if b := q.batch; q.reply == noReply {
+		b := q.batch
+		if q.reply == noReply {
 			s.abandoned[b.producer][b.first] |= 1 << (b.end - 1)
 		}
 	}

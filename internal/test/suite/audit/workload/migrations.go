@@ -50,7 +50,8 @@ func (g *Generator) drawMigration(t *oracle.Table) string {
 // resize returns a type of the same kind.
 func (g *Generator) resize(c sqlgen.Column) string {
 	length, scale := oracle.Size(&c)
-	switch delta := sqlgen.Pick(g.Generator, -1, 2, 7); oracle.Kind(&c) {
+	delta := sqlgen.Pick(g.Generator, -1, 2, 7)
+	switch oracle.Kind(&c) {
 	case "integer":
 		return g.of("BIGINT", "BIGINT", "SMALLINT", "INT UNSIGNED")
 	case "decimal":

@@ -32,7 +32,7 @@ func TestRefused(t *testing.T) {
 		if err != nil {
 			refused++
 		}
-		if (err != nil) != (c.Refused != "") || err != nil && !strings.Contains(err.Error(), c.Refused) {
+		if (err != nil) != (c.Refused != "") || (err != nil && !strings.Contains(err.Error(), c.Refused)) {
 			t.Errorf("%s: %v, want %q", c.ID, err, c.Refused)
 		}
 	}

@@ -88,7 +88,8 @@ func (s *site) normalized(t *testing.T, r *run, records []golden.Record) []golde
 				record.Headers[j].Value = new("-")
 			}
 		}
-		if records[i] = record; r.spread(record) {
+		records[i] = record
+		if r.spread(record) {
 			record.Partition = 0
 			transactions = append(transactions, record)
 		}

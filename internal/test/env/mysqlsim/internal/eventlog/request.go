@@ -62,7 +62,7 @@ func (l *Log) checkLogged(after GTID) {
 func (l *Log) findAfter(after GTID) *File {
 	l.checkLogged(after)
 	for _, f := range slices.Backward(l.Files) {
-		if previous := f.previous.List; previous.Last() == after || after.Sequence != 0 && !previous.reaches(after) {
+		if previous := f.previous.List; previous.Last() == after || (after.Sequence != 0 && !previous.reaches(after)) {
 			return f
 		}
 	}

@@ -78,7 +78,7 @@ func appendBitmap(b []byte, n int, padding bool, isSet func(int) bool) []byte {
 		if i%8 == 0 {
 			b = append(b, 0)
 		}
-		if i < n && isSet(i) || i >= n && padding {
+		if (i < n && isSet(i)) || (i >= n && padding) {
 			b[len(b)-1] |= 1 << (i % 8)
 		}
 	}

@@ -50,7 +50,7 @@ func (p *parser) selectItem() Assignment {
 }
 
 func (p *parser) alias() string {
-	if p.accept("AS") || p.kind == quotedToken || p.kind == wordToken && !p.peek("FROM", "WHERE", "ORDER", "LIMIT", "UNION", "FORCE", "USE", "FOR") {
+	if p.accept("AS") || p.kind == quotedToken || (p.kind == wordToken && !p.peek("FROM", "WHERE", "ORDER", "LIMIT", "UNION", "FORCE", "USE", "FOR")) {
 		return p.identifier()
 	}
 	return ""

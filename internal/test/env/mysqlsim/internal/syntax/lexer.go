@@ -73,7 +73,7 @@ func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 func isComparisonByte(c byte) bool { return c == '<' || c == '=' || c == '>' || c == '!' }
 
 func isWordByte(c byte) bool {
-	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || isDigit(c) || c == '_' || c == '$' || c >= utf8.RuneSelf
+	return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || isDigit(c) || c == '_' || c == '$' || c >= utf8.RuneSelf
 }
 
 func (p *parser) scanWhile(match func(byte) bool) string {
@@ -146,11 +146,12 @@ func (p *parser) enterComment(rest string) {
 // accept consumes a phrase of keywords and symbols, separated by spaces, if all of it follows.
 func (p *parser) accept(phrase string) bool {
 	n := len(p.token)
-	if p.kind != wordToken && p.kind != symbolToken || n > len(phrase) || n < len(phrase) && phrase[n] != ' ' || !strings.EqualFold(p.token, phrase[:n]) {
+	if (p.kind != wordToken && p.kind != symbolToken) || n > len(phrase) || (n < len(phrase) && phrase[n] != ' ') || !strings.EqualFold(p.token, phrase[:n]) {
 		return false
 	}
 	saved := *p
-	if p.next(); n == len(phrase) || p.accept(phrase[n+1:]) {
+	p.next()
+	if n == len(phrase) || p.accept(phrase[n+1:]) {
 		return true
 	}
 	*p = saved

@@ -12,13 +12,15 @@ import (
 // Parse parses statements that are separated by semicolons. It aborts as package sqlerr describes.
 func Parse(d catalog.Dialect, input string) (statements []Statement) {
 	p := &parser{dialect: d, input: input}
-	if p.next(); p.kind == endToken {
+	p.next()
+	if p.kind == endToken {
 		sqlerr.Raise(mysql.ER_EMPTY_QUERY)
 	}
 	for start := 0; p.kind != endToken; {
 		node := p.statement()
 		statements = append(statements, Statement{Text: strings.TrimSpace(input[start:p.start]), Node: node})
-		if start = p.end; p.kind != endToken {
+		start = p.end
+		if p.kind != endToken {
 			p.expect(";")
 		}
 	}
@@ -81,7 +83,8 @@ func (p *parser) command() any {
 		p.expect("WITH READ LOCK")
 	default:
 		for more := true; more; more = p.accept(",") {
-			if name := p.tableName(); p.expect("READ", "WRITE") == "READ" {
+			name := p.tableName()
+			if p.expect("READ", "WRITE") == "READ" {
 				locks.Read = append(locks.Read, name)
 			} else {
 				locks.Write = append(locks.Write, name)
@@ -142,7 +145,8 @@ func (p *parser) setting() (a Assignment) {
 		a.Global = p.acceptAny("GLOBAL", "SESSION") == "GLOBAL"
 		a.Name = strings.ToLower(p.identifier())
 	}
-	if p.expect("="); p.accept("DEFAULT") {
+	p.expect("=")
+	if p.accept("DEFAULT") {
 		return a
 	}
 	if a.Expr = p.expr(); a.Expr.Kind == Column {
