@@ -83,12 +83,10 @@ type evidence struct {
 	checked      extent // the value of committed at the last metadata request
 	unread       extent // awaits readRecords
 	refetchBytes int    // the size of the next fetch of unread, if the last one was too small
-	inherited    bool   // unread is from an earlier session, and raft must keep it for now
-	suspect      int64  // an end offset that the partition lacked at the last check, or 0
-	regrown      int64  // the high watermark that cleared the last suspicion
-	hanging      bool   // the committed records lack their marker
-	mayHang      bool   // awaits completeShort
-	completed    int64  // the end offset at the last attempt to write that marker
+	unreadFrom   unreadOrigin
+	end          endCheck
+	marker       markerState
+	completed    int64 // the end offset at the last attempt to write a missing marker
 
 	stable       int64 // the highest last stable offset that a check has found
 	written      bool  // this session has written records
@@ -186,7 +184,10 @@ func (w *watch) report(found damage) {
 			continue
 		}
 		for _, p := range t.partitions {
-			p.evidence = evidence{mayHang: cause == causeShort}
+			p.evidence = evidence{}
+			if cause == causeShort {
+				p.marker = markerDoubtful
+			}
 		}
 		delete(w.unstored, t)
 		t.stored, t.loaded = false, false
@@ -274,7 +275,8 @@ func (w *watch) recordWrite(write partitionWrite, now time.Time) {
 		w.storeIdentity(p.topic)
 		w.k.requestRefresh()
 	}
-	w.active, p.suspect, p.topic.missing = true, 0, false
+	w.active, p.topic.missing = true, false
+	p.end.trust()
 	p.topic.writes, p.topic.emptyAt = p.topic.writes+1, 0
 	w.observeOffset(p, base)
 	if !p.written {

@@ -212,7 +212,7 @@ func checkUnrecorded(t *testing.T, cluster *kafkatest.Cluster) {
 			c.watch.checkTopics(t.Context())
 			c.watch.checkInherited(t.Context())
 			wait.Until(t, "the missing markers are written", func() (written bool) {
-				c.watch.withLock(func() { written = c.watch.selectPartitions(func(p *watchedPartition) bool { return p.hanging }) == nil })
+				c.watch.withLock(func() { written = c.watch.selectPartitions((*watchedPartition).isHanging) == nil })
 				return written
 			})
 			c.expect(t, test.causes...)

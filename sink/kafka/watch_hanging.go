@@ -103,14 +103,14 @@ func (w *watch) completeHanging(ctx context.Context, blocked []*probe) {
 func (w *watch) completeShort(ctx context.Context) {
 	var marked []*watchedPartition
 	w.withLock(func() {
-		marked = w.selectPartitions(func(p *watchedPartition) bool { return p.mayHang && p.leader != anyBroker })
+		marked = w.selectPartitions(func(p *watchedPartition) bool { return p.marker == markerDoubtful && p.leader != anyBroker })
 	})
 	if len(marked) == 0 || w.cfg.Recorder.Flush(ctx) != nil { // the markers would hide the cause of an unwritten mark
 		return
 	}
 	w.withLock(func() {
 		for _, p := range marked {
-			p.hanging, p.mayHang = true, false
+			p.marker = markerMissing
 		}
 		w.requestMarkers()
 	})
@@ -118,7 +118,7 @@ func (w *watch) completeShort(ctx context.Context) {
 
 // requestMarkers passes the hanging partitions to the committer.
 func (w *watch) requestMarkers() {
-	w.toComplete = w.selectPartitions(func(p *watchedPartition) bool { return p.hanging })
+	w.toComplete = w.selectPartitions((*watchedPartition).isHanging)
 	wakeUp(w.k.wakeCommit)
 }
 
@@ -133,11 +133,11 @@ func (w *watch) beginCompletion(p *watchedPartition) bool {
 		p.committed.Joined, p.unread.Joined = false, false
 		w.queueEnds(p.topic, time.Now())
 	}
-	if !p.hanging {
+	if !p.isHanging() {
 		w.k.log.Warn("a committed transaction lacks its marker in a partition, and blocks consumers; "+
 			"cdcd is writing the commit marker again, so do not abort the transaction",
 			zap.String("topic", p.topic.name), zap.Int32("partition", p.index), zap.Int64("offset", p.committed.first()))
-		p.hanging, p.topic.identity.Hanging = true, true
+		p.marker, p.topic.identity.Hanging = markerMissing, true
 		w.storeIdentity(p.topic)
 	}
 	return true
@@ -145,9 +145,10 @@ func (w *watch) beginCompletion(p *watchedPartition) bool {
 
 // endCompletion is called after a commit that includes p.
 func (w *watch) endCompletion(p *watchedPartition) {
-	if p.hanging {
-		p.hanging, p.suspect = false, 0
-		p.topic.identity.Hanging = slices.ContainsFunc(p.topic.partitions, func(p *watchedPartition) bool { return p.hanging })
+	if p.isHanging() {
+		p.marker = markerWritten
+		p.end.trust()
+		p.topic.identity.Hanging = slices.ContainsFunc(p.topic.partitions, (*watchedPartition).isHanging)
 		w.storeIdentity(p.topic)
 	}
 }
@@ -161,7 +162,7 @@ func (t *Transactional) writeMissingMarkers() error {
 	if w == nil || w.toComplete == nil {
 		return nil
 	}
-	hanging := slices.DeleteFunc(w.toComplete, func(p *watchedPartition) bool { return !p.hanging })
+	hanging := slices.DeleteFunc(w.toComplete, func(p *watchedPartition) bool { return !p.isHanging() })
 	w.toComplete = nil
 	if len(hanging) == 0 {
 		return nil

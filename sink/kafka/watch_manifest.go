@@ -185,6 +185,6 @@ func (w *watch) reportShort() {
 // suspectShort makes confirmTruncated inspect p if an offset precedes the end of an unrecorded commit.
 func (p *watchedPartition) suspectShort(offset int64) {
 	if offset < p.manifest.minEnd {
-		p.suspect = max(p.suspect, p.manifest.minEnd)
+		p.end.suspect(max(p.end.wanted, p.manifest.minEnd))
 	}
 }

@@ -180,8 +180,8 @@ func TestWatch_CompletesUnrecordedCommit(t *testing.T) {
 		})
 		c.watch.completeShort(t.Context())
 		c.watch.withLock(func() {
-			if p := c.watch.topics["orders"].partitions; p[0].mayHang || !p[1].mayHang {
-				t.Errorf("awaiting a marker: %t and %t", p[0].mayHang, p[1].mayHang)
+			if p := c.watch.topics["orders"].partitions; p[0].marker != markerWritten || p[1].marker != markerDoubtful {
+				t.Errorf("marker states: %d and %d", p[0].marker, p[1].marker)
 			}
 		})
 	})

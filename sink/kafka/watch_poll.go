@@ -179,8 +179,6 @@ func (w *watch) hasSuspects() (topics, partitions bool) {
 	return topics, partitions
 }
 
-func (p *watchedPartition) isSuspect() bool { return p.suspect > 0 }
-
 // checkTopics compares the topics' identities, and updates their leaders. It reports whether a broker
 // has responded. It uses the brokers in turn, so that one lagging broker cannot confirm a suspicion.
 func (w *watch) checkTopics(ctx context.Context) bool {
@@ -293,7 +291,7 @@ func (w *watch) checkStableOffsets(ctx context.Context) (blocked []*probe) {
 		p.stable = max(p.stable, r.offset)
 		switch e := p.checked; {
 		case r.offset < e.End:
-			p.suspect = e.End
+			p.end.suspect(e.End)
 			if e.Span > 0 && r.offset == e.first() && e.End == r.committed.End {
 				blocked = append(blocked, r)
 			}
@@ -318,14 +316,15 @@ func (w *watch) checkStableOffsets(ctx context.Context) (blocked []*probe) {
 func (w *watch) confirmTruncated(ctx context.Context) bool {
 	ends := map[*watchedPartition]int64{}
 	probes := w.newProbes(func(p *watchedPartition) bool {
-		ends[p], p.suspect = p.suspect, 0
+		ends[p] = p.end.wanted
+		p.end.trust()
 		return ends[p] > 0
 	})
 	w.k.client.probeOffsets(ctx, probes, latest, uncommitted)
 	w.applyProbes(probes, func(p *watchedPartition, r *probe) string {
 		switch {
 		case r.offset >= ends[p]:
-			p.regrown = r.offset
+			p.end.watermark = r.offset
 			return ""
 		case r.offset >= p.checked.End && ends[p] == p.manifest.minEnd:
 			return causeShort

@@ -68,7 +68,7 @@ func (w *watch) readRecords(ctx context.Context) (enlarged bool) {
 		return cause
 	})
 	w.withLock(func() {
-		for _, p := range w.selectPartitions(func(p *watchedPartition) bool { return p.inherited }) {
+		for _, p := range w.selectPartitions((*watchedPartition).isInherited) {
 			w.releaseInherited(p)
 		}
 	})
@@ -83,10 +83,10 @@ func omitsBatch(f *kmsg.FetchResponseTopicPartition, e extent) bool {
 
 // releaseInherited lets this session's extent replace the stored one.
 func (w *watch) releaseInherited(p *watchedPartition) {
-	if p.inherited && p.committed != p.unread {
+	if p.isInherited() && p.committed != p.unread {
 		w.queueEnds(p.topic, time.Now())
 	}
-	p.inherited = false
+	p.unreadFrom = fromThisSession
 }
 
 // inspectFetched returns the cause of a mark, or whether to fetch again. f may be nil.

@@ -48,7 +48,7 @@ func (w *watch) needsSearch(p *watchedPartition) bool {
 // searchEnd returns an offset that follows the commits of all earlier sessions.
 func (p *watchedPartition) searchEnd() int64 {
 	if !p.baselineTime.IsZero() && p.baseline < p.manifest.minEnd {
-		return max(p.stable, p.regrown) // other records may have followed before confirmTruncated
+		return max(p.stable, p.end.watermark) // other records may have followed before confirmTruncated
 	}
 	return p.baseline
 }

@@ -81,9 +81,9 @@ func (w *watch) load() {
 		t.changed = time.Unix(ends.Changed, 0)
 		for i, e := range ends.Partitions {
 			p := t.ensurePartition(int32(i))
-			p.committed, p.unread, p.inherited = e, e, e.Bytes > 0
+			p.committed, p.unread = e, e
 			if e.Bytes > 0 {
-				p.recorded = e
+				p.recorded, p.unreadFrom = e, fromEarlierSession
 			}
 		}
 	}
@@ -175,7 +175,7 @@ func (t *watchedTopic) encodeEnds() string {
 	ends := topicEnds{Generation: t.identity.Generation, Changed: t.changed.Unix(), Partitions: make([]extent, len(t.partitions))}
 	for i, p := range t.partitions {
 		switch {
-		case p.inherited && p.unread.End != p.committed.End:
+		case p.isInherited() && p.unread.End != p.committed.End:
 			ends.Partitions[i] = p.unread
 		case p.hasGap():
 			ends.Partitions[i] = p.beforeGaps
