@@ -41,6 +41,19 @@ func IsNoSuchTable(err error) bool {
 	return ok && (e.Code == mysql.ER_NO_SUCH_TABLE || e.Code == mysql.ER_BAD_DB_ERROR)
 }
 
+// IsDenied reports whether err means that the account lacks a privilege.
+func IsDenied(err error) bool {
+	e, ok := errors.AsType[*mysql.MyError](err)
+	return ok && slices.Contains([]uint16{mysql.ER_TABLEACCESS_DENIED_ERROR, mysql.ER_COLUMNACCESS_DENIED_ERROR, mysql.ER_SPECIFIC_ACCESS_DENIED_ERROR}, e.Code)
+}
+
+// IsDiskFull reports whether the server cannot write a table or a temporary file.
+func IsDiskFull(err error) bool {
+	const writeFailed = 3 // EE_WRITE
+	e, ok := errors.AsType[*mysql.MyError](err)
+	return ok && slices.Contains([]uint16{mysql.ER_DISK_FULL, mysql.ER_RECORD_FILE_FULL, writeFailed}, e.Code)
+}
+
 // IsRejection reports whether err is a server error that is neither a statement timeout nor listed by [IsTransient].
 func IsRejection(err error) bool {
 	e, fromServer := errors.AsType[*mysql.MyError](err)
