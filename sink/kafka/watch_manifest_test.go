@@ -180,7 +180,7 @@ func TestWatch_CompletesUnrecordedCommit(t *testing.T) {
 		})
 		c.watch.completeShort(t.Context())
 		c.watch.withLock(func() {
-			if p := c.watch.topics["orders"].partitions; p[0].marker != markerWritten || p[1].marker != markerDoubtful {
+			if p := c.watch.topics["orders"].partitions; p[0].marker != markerMissing || p[1].marker != markerDoubtful {
 				t.Errorf("marker states: %d and %d", p[0].marker, p[1].marker)
 			}
 		})
