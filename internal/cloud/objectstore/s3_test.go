@@ -104,12 +104,12 @@ func TestS3_PrivateCAAndCorruption(t *testing.T) {
 
 func TestS3_Defaults(t *testing.T) {
 	endpoint := awstest.Start(t, func(w http.ResponseWriter, r *http.Request) {
-		auth := r.Header.Get("Authorization")
-		if r.URL.Path == "/container" {
+		switch auth := r.Header.Get("Authorization"); {
+		case r.URL.Path == "/container":
 			awstest.ServeCredentials(w, r)
-		} else if r.URL.Path != "/bucket/p/a" || !strings.Contains(auth, "=container/") || !strings.Contains(auth, "/us-east-1/") {
+		case r.URL.Path != "/bucket/p/a" || !strings.Contains(auth, "=container/") || !strings.Contains(auth, "/us-east-1/"):
 			t.Errorf("request for %s with %s", r.URL, auth)
-		} else {
+		default:
 			acceptUpload(w, r)
 		}
 	})

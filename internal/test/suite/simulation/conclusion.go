@@ -50,11 +50,12 @@ func followSteps(w *world) bool {
 		tables := listRemedied(w, remedy)
 		for _, table := range tables {
 			w.trace.count("remedy", string(remedy))
-			if remedy == mark.ByRestart {
+			switch {
+			case remedy == mark.ByRestart:
 				w.play([]step{{action: "resume"}})
-			} else if !hasKeylessRecords(w, w.cluster.settings.changeTopic(table)) && !w.ledger.wasTouched(table, []string{"alter-key"}) {
+			case !hasKeylessRecords(w, w.cluster.settings.changeTopic(table)) && !w.ledger.wasTouched(table, []string{"alter-key"}):
 				w.trace.violate("rebuild without a cause", "%+v", w.cluster.raft.marks())
-			} else {
+			default:
 				beginRebuild(w, table)
 			}
 		}
