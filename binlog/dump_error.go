@@ -97,6 +97,8 @@ func classifyDumpError(err error, plan resumePlan) error {
 	case mysql.ER_ACCESS_DENIED_ERROR, mysql.ER_DBACCESS_DENIED_ERROR, mysql.ER_SPECIFIC_ACCESS_DENIED_ERROR,
 		mysql.ER_MUST_CHANGE_PASSWORD, expiredLogin, accountLocked, accountLockedMaria:
 		return fmt.Errorf("%w: %s", ErrLogin, serverErr.Message)
+	case fileNotFound: // as with too many open files
+		return problem.Kind{Retry: problem.Always, Class: problem.Source}.Errorf("%w: %s", ErrDump, serverErr.Message)
 	case mysql.ER_SERVER_SHUTDOWN, mysql.ER_NORMAL_SHUTDOWN, mysql.ER_QUERY_INTERRUPTED, mysql.ER_CON_COUNT_ERROR,
 		connectionKilled, clientTimeout:
 		return fmt.Errorf("%w: %s", errConnectionLost, serverErr.Message)

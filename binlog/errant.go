@@ -145,11 +145,11 @@ func adaptErrant(cfg Config, pos event.Position, executed, purged, skipped *gtid
 		zap.Stringer("missing", removed), zap.Stringer("skipped", added))
 	doubt := mark.OfAll(loss.MarkOf(problem.Uncompared))
 	if unverified := added.Intersect(purged); !unverified.Empty() {
-		cfg.Marks.Warn(cfg.Logger, doubt, "skipping purged errant transactions; if the replica was rebuilt since cdcd read them, run cdcd verify NAME --repair",
+		cfg.Marks.Warn(cfg.Logger, doubt, "skipping purged errant transactions; if the replica was rebuilt since cdcd read them, repair the topics",
 			zap.Stringer("gtids", unverified))
 	}
 	if unverified := cfg.Errant.SelectArchived(removed); !unverified.Empty() {
-		cfg.Marks.Warn(cfg.Logger, doubt, "ignoring errant transactions that were classified in the archive; if you have added tables since then, run cdcd verify NAME --repair",
+		cfg.Marks.Warn(cfg.Logger, doubt, "ignoring errant transactions that were classified in the archive; if you have added tables since then, repair the topics",
 			zap.Stringer("gtids", unverified))
 	}
 	cfg.Errant.MarkRead(removed)
@@ -162,7 +162,7 @@ func adaptErrant(cfg Config, pos event.Position, executed, purged, skipped *gtid
 		gone := err == nil && removed.Includes(id)
 		if gone && read.HasSource(w.Source()) { // the source's other transactions lose their witness
 			cfg.Marks.Warn(cfg.Logger, mark.OfAll(loss.MarkOf(problem.Abandoned)),
-				"the server lacks the last transaction of a source, so a restored primary may go undetected; if it was restored, run cdcd verify NAME --repair",
+				"the server lacks the last transaction of a source, so a restored primary may go undetected; if it was restored, repair the topics",
 				zap.String("gtid", w.GTID))
 		}
 		return gone

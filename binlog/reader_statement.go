@@ -25,6 +25,8 @@ var ErrStatementUnsure = problem.Kind{Code: "binlog.statement-format", Link: pro
 type TableLookup struct {
 	There bool   // the table or view exists
 	Doubt string // why DML on this table may change others; "" if it cannot
+	// Grant is the statement that would let the account resolve Doubt, or "".
+	Grant string
 	// Cascade is a captured table to which updates or deletes cascade, or zero.
 	Cascade schema.ID
 }
@@ -216,7 +218,26 @@ func (r *reader) checkDMLTarget(s dbSession, id schema.ID, hasCatalog bool) erro
 	if named.Doubt == "" {
 		return nil
 	}
+	if named.Grant != "" {
+		return &privilegeError{id, named.Grant}
+	}
 	return fmt.Errorf("table %s: %s: %w", id, named.Doubt, ErrStatementUnsure)
+}
+
+// privilegeError is an [ErrStatementUnsure] that a privilege probably ends, so no transaction needs to be skipped.
+type privilegeError struct {
+	table schema.ID
+	grant string
+}
+
+func (e *privilegeError) Error() string {
+	return fmt.Sprintf("table %s was written in statement format, as by pt-table-checksum, and the account cannot see whether it has triggers; run %s", e.table, e.grant)
+}
+
+func (*privilegeError) Is(target error) bool { return target == ErrStatementUnsure }
+
+func (*privilegeError) Problem() problem.Kind {
+	return problem.Kind{Code: "binlog.statement-privilege", Link: problem.BinlogLink, Advice: problem.Advise("then run %s", problem.Resume())}
 }
 
 // isUnchanged reports whether t is system-versioned, and the GTID event proves that the transaction
@@ -302,7 +323,7 @@ func (skippableError) Skippable() {}
 // adviseSkip adds the command that skips the current transaction to err, if that is the remedy.
 func (r *reader) adviseSkip(err error) error {
 	skippable := slices.ContainsFunc([]error{ErrStatementDML, ErrStatementUnsure, ErrEngine, ErrSavepoint}, func(known error) bool { return errors.Is(err, known) })
-	if !skippable || errors.Is(err, txnVersionedError{}) {
+	if _, needsGrant := errors.AsType[*privilegeError](err); !skippable || needsGrant || errors.Is(err, txnVersionedError{}) {
 		return err
 	}
 	advice := problem.Advise("To skip the transaction, run %s with the position at which it ends, then run %s", problem.ResetOffsets("FILE:OFFSET"), problem.Repair())

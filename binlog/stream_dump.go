@@ -91,6 +91,9 @@ func dialServer(ctx context.Context, cfg Config) (*dumpConn, *client.Conn, error
 
 // withToken returns the settings for one login.
 func (c Config) withToken(ctx context.Context) (_ Config, err error) {
+	if c.Account != nil {
+		c.User, c.Password = c.Account()
+	}
 	if c.Token == nil {
 		return c, nil
 	}

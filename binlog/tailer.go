@@ -31,6 +31,8 @@ type Config struct {
 	ServerID uint32      // our id as a replica; unique among the server's replicas
 	TLS      *tls.Config // nil for plaintext
 	Session  []string    // statements to run on each new connection
+	// Account, if set, replaces User and Password for one connection.
+	Account func() (user, password string)
 	// Token, if set, returns the password for one connection. It requires TLS.
 	Token func(context.Context) (string, error)
 	// RefuseCleartext fails a login that would send the password unencrypted to another machine.

@@ -14,6 +14,7 @@ import (
 	"cdcd/connector/internal/userselect"
 	"cdcd/event"
 	"cdcd/internal/problem"
+	"cdcd/internal/problem/stall"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/snapshot"
@@ -42,7 +43,10 @@ func (s *session) runNextBlockingSnapshot(ctx context.Context) (outcome, error) 
 		}
 		s.memory.delayed = true
 	}
+	task := stall.New(ctx, stall.Snapshot, "")
+	task.Wait(source.ErrNoResponse)
 	srv, info, err := s.at.reinspect(ctx, s.cfg.Source())
+	task.Done()
 	if err != nil {
 		return outcome{}, err
 	}
@@ -50,7 +54,9 @@ func (s *session) runNextBlockingSnapshot(ctx context.Context) (outcome, error) 
 	if result, err := s.catchUp(ctx, info); err != nil || result.restarts() {
 		return result, err
 	}
+	task.Wait(source.ErrNoResponse)
 	s.at.snapshot, err = s.openBlockingView(ctx, srv, info)
+	task.Done()
 	switch {
 	case errors.Is(err, load.ErrConcurrentDDL): // stream the DDL statement, then retry
 		return outcome{}, nil

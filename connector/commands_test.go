@@ -19,7 +19,7 @@ func TestSuggestedCommands_SurviveShell(t *testing.T) {
 		target.ResetCommand(connector, "now"):          {connector},
 		signal.SnapshotCommand(connector, table):       {connector, `{"data-collections":["` + table + `"]}`},
 	} {
-		out, err := exec.CommandContext(t.Context(), "sh", "-c", `printf '%s\n' `+command).Output()
+		out, err := exec.CommandContext(t.Context(), "sh", "-c", `cdcd() { printf '%s\n' "$@"; }; `+command).Output()
 		for _, name := range names {
 			if !slices.Contains(strings.Split(string(out), "\n"), name) {
 				t.Errorf("%s: the argument %q is missing from %q (%v)", command, name, out, err)

@@ -16,6 +16,7 @@ import (
 	"cdcd/internal/base/throttle"
 	"cdcd/internal/mark"
 	"cdcd/internal/problem"
+	"cdcd/internal/problem/stall"
 	"cdcd/internal/verify/auto"
 	"cdcd/sink/target"
 	"cdcd/source"
@@ -32,8 +33,12 @@ type Deps struct {
 
 	// Reread returns the configuration with its ${...} references, such as passwords, resolved
 	// again. It is called before every session except the first, and concurrently after a
-	// rejected registry login. If it is nil, the configuration passed to New is used.
+	// refused login. If it is nil, the configuration passed to New is used.
 	Reread func() (config.Config, error)
+
+	// OnWait is called with true before a session, and with false once it has taken over and is about to read
+	// data. It may block until ctx ends, and may be nil.
+	OnWait func(ctx context.Context, waiting bool)
 
 	// Turns limits how many connectors in this process load table definitions at once. Nil
 	// means no limit.
@@ -74,9 +79,13 @@ func New(cfg config.Config, deps Deps) *Connector {
 	if deps.Logger == nil {
 		deps.Logger = zap.NewNop()
 	}
+	if deps.OnWait == nil {
+		deps.OnWait = func(context.Context, bool) {}
+	}
 	if deps.Metrics == nil {
 		deps.Metrics = NewMetrics(cfg.Name, nil)
 	}
+	addKeepers(&cfg, deps.Reread)
 	c := &Connector{
 		cfg: cfg, deps: deps, inbox: incremental.NewInbox(), throttle: throttle.New(cfg.Snapshot.Limits),
 		status: &statusBoard{metrics: deps.Metrics, current: Status{Phase: Starting}},
@@ -120,7 +129,8 @@ func (c *Connector) flushSignal(ctx context.Context) error {
 // It also returns if the sink reaches its record limit (target.ErrMax) or a non-retryable error
 // occurs. A panic in any of the connector's goroutines is a non-retryable error.
 func (c *Connector) Run(ctx context.Context) error {
-	err := panics.Supervise(source.WithLockWatch(ctx, &c.status.locks), unwindTimeout, newRunner(c).run, c.onPanic)
+	ctx = stall.With(source.WithLockWatch(ctx, &c.status.locks), &c.status.stalls)
+	err := panics.Supervise(ctx, unwindTimeout, newRunner(c).run, c.onPanic)
 	c.deps.Metrics.endSession() // a panic skips the call in runSession
 	c.deps.Metrics.stream.connected.Store(false)
 	if hasType[*panics.Error](err) {

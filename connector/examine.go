@@ -48,6 +48,7 @@ func ExamineWith(ctx context.Context, cfg config.Config, out target.Target) []Ch
 	}
 	listing, topics := topiclist.Request(ctx)
 	report := out.Examine(listing, needs)
+	report.Found = append(report.Found, advice.FindCollisions(cfg, needs.Topics, topics.Names)...)
 	advice.ExamineHelperTopics(ctx, cfg, tables, topics, &report)
 	all = append(all, CheckResult{out.Name(), report})
 	if cfg.Large.Mode == config.LargeStore {

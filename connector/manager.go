@@ -187,6 +187,7 @@ func (m *Manager) startLocked(j Job) {
 	delay := m.pacer.reserve(time.Now())
 	m.wg.Go(func() {
 		if !deferred || m.retryBuild(ctx, s, later) {
+			s.connector.deps.OnWait(ctx, true)
 			_ = retry.Sleep(ctx, delay) // Run reports a cancellation
 			s.connector.serverIDs = &m.serverIDs
 			_ = s.connector.Run(ctx) // Run logs the error and records it in the status

@@ -36,7 +36,7 @@ func (c *Connector) describeUnstored() string {
 		return ""
 	}
 	return "topics may differ from their tables, and a restart loses these marks until the cluster is finalized; " +
-		"run cdcd marks list " + message.ShellWord(c.cfg.Name)
+		"run " + message.Command("marks list", "", c.cfg.Name)
 }
 
 // newObserver returns the observer of a session. sink is the innermost one.

@@ -10,6 +10,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/internal/base/panics"
+	"cdcd/internal/problem/stall"
 	"cdcd/retry"
 	"cdcd/sink/format"
 	"cdcd/sink/registry"
@@ -25,8 +26,6 @@ const registryCheckInterval = time.Minute
 // The schemas are not registered again, because they would get new IDs. New IDs would move
 // record keys to other partitions and prevent a restore of the registry.
 type registryWatch struct {
-	reread func() (config.Config, error) // Deps.Reread
-
 	mu      sync.Mutex
 	current []*registry.Client // the latest session's clients; guarded by mu
 	earlier []*registry.Client // earlier sessions' clients, kept for one last check; guarded by mu
@@ -35,7 +34,7 @@ type registryWatch struct {
 // open connects the key and value converters to their schema registries for a new run of the
 // connector. The caller passes the error that ended the previous run.
 func (w *registryWatch) open(ctx context.Context, cfg *format.Config, last error) error {
-	clients, err := config.OpenRegistryClients(ctx, cfg, last, w.reread)
+	clients, err := config.OpenRegistryClients(ctx, cfg, last, nil) // addKeepers has added the reload
 	if err != nil {
 		return err
 	}
@@ -60,13 +59,15 @@ func (w *registryWatch) checkRecovered(ctx context.Context, cfg format.Config, l
 // start checks the registries periodically until the returned function is called.
 func (w *registryWatch) start(ctx context.Context, interval time.Duration, log *zap.Logger) (stop func()) {
 	return panics.Go(ctx, func(ctx context.Context) {
+		task := stall.New(ctx, stall.RegistryCheck, "")
 		for retry.Sleep(ctx, interval) == nil {
-			w.verifySchemas(ctx, log)
+			task.Report(w.verifySchemas(ctx, log))
 		}
 	})
 }
 
-func (w *registryWatch) verifySchemas(ctx context.Context, log *zap.Logger) {
+// verifySchemas returns an error if a registry is unavailable. The account may lack the permission for this check.
+func (w *registryWatch) verifySchemas(ctx context.Context, log *zap.Logger) (unavailable error) {
 	w.mu.Lock()
 	clients := slices.Concat(w.earlier, w.current)
 	w.mu.Unlock()
@@ -78,6 +79,9 @@ func (w *registryWatch) verifySchemas(ctx context.Context, log *zap.Logger) {
 		client.Close()
 		if err != nil {
 			log.Debug("cannot verify that the schema registry still has the schema ids in use", zap.Error(err))
+			if hasType[*registry.UnavailableError](err) {
+				unavailable = err
+			}
 			continue
 		}
 		if lost != "" {
@@ -88,6 +92,7 @@ func (w *registryWatch) verifySchemas(ctx context.Context, log *zap.Logger) {
 		w.earlier = slices.DeleteFunc(w.earlier, func(c *registry.Client) bool { return c == client })
 		w.mu.Unlock()
 	}
+	return unavailable
 }
 
 func warnUnusedAssociations(ctx context.Context, client *registry.Client, log *zap.Logger) {

@@ -43,7 +43,7 @@ func TestRegistryWatch_LostSchemas(t *testing.T) {
 	f := func(when, want string) {
 		t.Helper()
 		core, logs := observer.New(zap.WarnLevel)
-		w.verifySchemas(t.Context(), zap.New(core))
+		_ = w.verifySchemas(t.Context(), zap.New(core)) // an outage must cause no warning
 		var got []string
 		for _, e := range logs.All() {
 			got = append(got, fmt.Sprint(e.ContextMap()["schema"]))
@@ -104,7 +104,9 @@ func TestRegistryWatch_UnusedAssociation(t *testing.T) {
 		}
 		core, logs := observer.New(zap.WarnLevel)
 		for range 2 {
-			w.verifySchemas(t.Context(), zap.New(core))
+			if err := w.verifySchemas(t.Context(), zap.New(core)); err != nil {
+				t.Fatal(err)
+			}
 		}
 		if logs.Len() != want || logs.FilterField(zap.String("association", "value.converter: topic b uses subject b-value instead of a-value")).Len() != want {
 			t.Errorf("%q: logged %v, want %d warnings", props, logs.All(), want)

@@ -85,7 +85,7 @@ func newRunner(c *Connector) *runner {
 		memory:  memory{rolledBack: map[string]bool{}, unrecoverable: map[schema.ID]bool{}},
 		advisor: advice.New(c.deps.Logger, func(err error) { c.status.update(func(s *Status) { s.Unlogged = err }) }),
 	}
-	r.cfg.Servers, r.registries.reread = nil, c.deps.Reread
+	r.cfg.Servers = nil
 	if c.cfg.Archive != nil {
 		r.selector.Archive = &r.archive
 	}
@@ -157,7 +157,7 @@ func (r *runner) runWatched(ctx context.Context) (_ outcome, err error) {
 		}
 	}
 	r.markFailure(ctx, err) // Explain and stopWatch may replace the error
-	return result, r.archive.Explain(ctx, login, r.deps.Reread, err)
+	return result, r.explainSwitchover(ctx, login, r.archive.Explain(ctx, login, r.deps.Reread, err))
 }
 
 // markTemporary applies [experience.markTemporary] to the error of s, which may be nil.
@@ -226,44 +226,4 @@ func madeProgress(before, after event.State) bool {
 	split, snapshot := rows(before)
 	laterSplit, laterSnapshot := rows(after)
 	return after.Position.String() != before.Position.String() || laterSplit > split || laterSnapshot > snapshot
-}
-
-// errUnresolved means that a ${...} reference in the configuration, such as a password, can no
-// longer be resolved.
-var errUnresolved = problem.Kind{Code: "secret.reload", Generic: true, Retry: problem.Always, Class: problem.Login, Link: problem.NoLink}.
-	New("cannot reload the configuration")
-
-// reloadCredentials resolves the configuration's ${...} references again, because a password
-// may have been rotated. For the database, it updates the address, login and TLS settings. For
-// Kafka and the object store, it updates only the security settings. Other sinks get all options.
-func (r *runner) reloadCredentials() error {
-	if r.lastErr == nil || r.deps.Reread == nil {
-		return nil
-	}
-	now, err := r.deps.Reread()
-	if err != nil {
-		return fmt.Errorf("%w: %w", errUnresolved, err)
-	}
-	if errors.Is(r.lastErr, source.ErrAccess) {
-		r.cfg.IAM = now.IAM
-	}
-	copyCredentials(&r.cfg, now)
-	r.servers = now.Servers
-	return nil
-}
-
-func copyCredentials(cfg *config.Config, now config.Config) {
-	cfg.Host, cfg.Port, cfg.User, cfg.Password, cfg.TLS = now.Host, now.Port, now.User, now.Password, now.TLS
-	if !cfg.IAM.Equal(now.IAM) { // otherwise keep the cached AWS credentials, because STS may be unavailable
-		cfg.IAM = now.IAM
-	}
-	if cfg.Archive != nil && now.Archive != nil {
-		cfg.Archive = now.Archive
-	}
-	if own := cfg.Sink.Kafka; own != nil && now.Sink.Kafka != nil {
-		cfg.Sink.Kafka = &config.KafkaOverride{Brokers: own.Brokers, Secure: now.Sink.Kafka.Secure}
-	}
-	cfg.Large.Store.AccessKeyID, cfg.Large.Store.SecretAccessKey = now.Large.Store.AccessKeyID, now.Large.Store.SecretAccessKey
-	cfg.Signals.Kafka.Secure = now.Signals.Kafka.Secure
-	cfg.SinkOptions = now.SinkOptions
 }

@@ -38,7 +38,7 @@ func (r *binlogReader) binlogConfig(b *startPoint) binlog.Config {
 		options.Required = r.cfg.Sources.Allows
 	}
 	return binlog.Config{
-		Flavor: r.cfg.Flavor, Host: r.cfg.Host, Port: r.cfg.Port, User: r.cfg.User, Password: r.cfg.Password.Reveal(), Token: r.cfg.Source().TokenFunc(),
+		Flavor: r.cfg.Flavor, Host: r.cfg.Host, Port: r.cfg.Port, User: r.cfg.User, Password: r.cfg.Password.Reveal(), Account: r.cfg.Source().AccountFunc(), Token: r.cfg.Source().TokenFunc(),
 		ServerID: r.cfg.ServerID, TLS: b.tls, RefuseCleartext: !r.cfg.KeyInClear, ConnectTimeout: r.cfg.ConnectTimeout, Session: source.SessionSettings(),
 		Start: b.state.Position, Server: b.server, Instance: b.instance, Archive: r.archive.Opened(), Fallback: options,
 		Tables: b.tables, Capture: r.cfg.Filter.Table, Sources: r.cfg.Sources.Published(), Queries: r.cfg.Format.Query, Tags: r.cfg.Format.Tags, Logger: r.log, Health: r.status.setSourceHealth,

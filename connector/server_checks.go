@@ -57,7 +57,7 @@ func (s *session) correctLabels(ctx context.Context, b *startPoint) error {
 
 func (s *session) warnCorrectedLabels(id schema.ID) {
 	s.marks.Warn(s.log, mark.Of(mark.Values, id), "corrected the ENUM or SET labels of a table; earlier records have ? for each four-byte character",
-		zap.Stringer("table", id), zap.String("fix", "run cdcd verify "+message.ShellWord(s.cfg.Name)+" --repair"))
+		zap.Stringer("table", id), zap.String("fix", "run "+message.Command("verify", "--repair", s.cfg.Name)))
 }
 
 // checkedTracker adds the methods with which package binlog checks a statement on the server.
@@ -168,17 +168,18 @@ func queryStatementTable(ctx context.Context, s source.Querier, info source.Serv
 	if err != nil {
 		return binlog.TableLookup{}, fmt.Errorf("look up the table in information_schema: %w", err)
 	}
+	grant := fmt.Sprintf("GRANT SELECT, TRIGGER ON %s TO %s", schema.Backquoted(id), info.Account)
 	switch {
 	case len(tables) == 0 && info.Grants.HasOn(source.PrivilegeSelect, id):
 		return binlog.TableLookup{}, nil
 	case len(tables) == 0:
-		return binlog.TableLookup{There: true, Doubt: "the account lacks the privileges to see the table"}, nil
+		return binlog.TableLookup{There: true, Doubt: "the account lacks the privileges to see the table", Grant: grant}, nil
 	case strings.Contains(tables[0][0].String, "VIEW"):
 		return binlog.TableLookup{There: true, Doubt: "it is a view"}, nil
 	case strings.EqualFold(tables[0][1].String, "MRG_MyISAM"):
 		return binlog.TableLookup{There: true, Doubt: "it is a MERGE table"}, nil
 	case !info.Grants.HasOn(source.PrivilegeTrigger, id):
-		return binlog.TableLookup{There: true, Doubt: fmt.Sprintf("the account lacks the privilege to list its triggers: GRANT TRIGGER ON %s TO %s", schema.Backquoted(id), info.Account)}, nil
+		return binlog.TableLookup{There: true, Doubt: "the account lacks the privilege to list its triggers", Grant: grant}, nil
 	}
 	triggers, err := s.Query(ctx, fmt.Sprintf("SELECT 1 FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = %s AND EVENT_OBJECT_TABLE = %s LIMIT 1",
 		hexText(id.Database), hexText(id.Name)))

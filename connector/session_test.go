@@ -149,7 +149,7 @@ func TestRun_RegistryOutageFencesNoProducer(t *testing.T) {
 		return nil, errors.New("the sink was opened")
 	}})
 	r.lastErr = &registry.UnavailableError{Err: registry.ErrReload}
-	r.registries.reread = func() (config.Config, error) { return cfg, io.ErrUnexpectedEOF }
+	r.cfg = r.cfg.WithRegistryReload(func() (config.Config, error) { return cfg, io.ErrUnexpectedEOF })
 	if again, err := r.runSession(t.Context(), &retry.Backoff{}); !again || !hasType[*registry.UnavailableError](err) {
 		t.Errorf("the session ended with %v", err)
 	}

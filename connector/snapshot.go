@@ -19,6 +19,7 @@ import (
 	"cdcd/internal/base/panics"
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/problem"
+	"cdcd/internal/problem/stall"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/snapshot"
@@ -41,6 +42,9 @@ func (s *session) startSnapshot(ctx context.Context, b *startPoint) (err error) 
 	if err := retry.Sleep(ctx, s.cfg.Snapshot.Delay); err != nil {
 		return err
 	}
+	task := stall.New(ctx, stall.Snapshot, "")
+	defer task.Done()
+	task.Wait(source.ErrNoResponse)
 	request := &viewRequest{from: b, loaded: true, query: s.cfg.Snapshot.Select, outputs: s.newOutputs().Initial(nil)}
 	if request.progress, err = s.newInitialProgress(ctx, b.tracker); err != nil {
 		return err
@@ -190,6 +194,13 @@ func (s *session) publishSnapshotRows(ctx context.Context) (outcome, error) {
 	if err := s.raiseSnapshotRevision(ctx); err != nil {
 		return outcome{}, err
 	}
+	tables := make([]*schema.Table, len(s.at.snapshot.tables))
+	for i, t := range s.at.snapshot.tables {
+		tables[i] = t.Table
+	}
+	if err := s.out.causes.CreateKeylessTopics(ctx, tables); err != nil {
+		return outcome{}, err
+	}
 	cfg := snapshot.Config{
 		Tables: s.at.snapshot.tables, Progress: s.at.snapshot.progress,
 		Position: s.at.state.Position, Meta: s.at.snapshot.meta, Renew: s.maxViewAge(),
@@ -218,7 +229,7 @@ func (s *session) publishSnapshotRows(ctx context.Context) (outcome, error) {
 		source = s.at.snapshot.wrap(reader)
 	}
 	s.status.setRunning(s.at.state)
-	stopLogging := panics.Go(ctx, func(ctx context.Context) { logProgress(ctx, s.log, reader) })
+	stopLogging := panics.Go(ctx, func(ctx context.Context) { logProgress(ctx, s.log, reader) }, func(ctx context.Context) { watchSnapshot(ctx, reader) })
 	result, err := pipeline.Run(ctx, s.snapshotPipeline(source))
 	err = errors.Join(err, source.Close())
 	stopLogging()

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"cdcd/binlog"
 	"cdcd/internal/test/env/configtest"
 	"cdcd/internal/test/env/mysqltest"
 	"cdcd/schema"
@@ -32,7 +33,7 @@ func TestStatementTable_GrantsTriggerOnOneTable(t *testing.T) {
 		id := schema.ID{Database: server.Database(t), Name: "t"}
 		server.Exec(t, "CREATE TABLE "+id.String()+" (n INT)", "CREATE TRIGGER "+id.String()+" BEFORE INSERT ON "+id.String()+" FOR EACH ROW SET NEW.n = 1")
 		cfg := account(t, server, "lists_triggers", "BY ?")
-		queryDoubt := func() string {
+		query := func() binlog.TableLookup {
 			conn := open(t, cfg)
 			info, err := conn.Inspect(t.Context())
 			if err != nil {
@@ -42,11 +43,11 @@ func TestStatementTable_GrantsTriggerOnOneTable(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			return lookup.Doubt
+			return lookup
 		}
-		_, fix, _ := strings.Cut(queryDoubt(), ": ")
+		fix := query().Grant
 		server.Exec(t, fix)
-		if got := queryDoubt(); got != "it has triggers" || strings.Contains(fix, "*") {
+		if got := query().Doubt; got != "it has triggers" || strings.Contains(fix, "*") {
 			t.Errorf("%s: got %q after %s", v, got, fix)
 		}
 	}

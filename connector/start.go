@@ -25,6 +25,7 @@ import (
 // ends, the records buffered in the sink are still delivered.
 func (r *runner) runPhases(ctx context.Context, watch *serverWatch) (s *session, result outcome, err error) {
 	// Prepare: check what can fail without the stored state, before the previous writer is fenced.
+	r.deps.OnWait(ctx, true)
 	var db database
 	defer db.close()
 	if err := r.prepare(ctx, &db); err != nil {
@@ -59,6 +60,7 @@ func (r *runner) runPhases(ctx context.Context, watch *serverWatch) (s *session,
 	}
 
 	// Load the position and its table definitions, and commit them with the configuration.
+	r.deps.OnWait(ctx, false)
 	at, err := s.load(ctx)
 	defer at.close()
 	if err != nil {

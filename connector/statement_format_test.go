@@ -35,7 +35,7 @@ func TestNamed(t *testing.T) {
 			f("seen", info, true, "view")
 			f("nowhere", info, false, "")
 			info.Grants = source.ParseGrants([]string{"GRANT SELECT ON `" + db + "`.* TO `x`@`%`"})
-			f("plain", info, true, "GRANT TRIGGER")
+			f("plain", info, true, "list its triggers")
 			info.Grants = source.ParseGrants([]string{"GRANT SELECT ON `x`.* TO `x`@`%`"})
 			f("nowhere", info, true, "lacks the privileges to see")
 		})

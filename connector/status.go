@@ -13,6 +13,7 @@ import (
 	"cdcd/internal/health/activity"
 	"cdcd/internal/health/status"
 	"cdcd/internal/problem"
+	"cdcd/internal/problem/stall"
 	"cdcd/internal/server/monitor"
 	"cdcd/snapshot"
 	"cdcd/source"
@@ -81,6 +82,7 @@ type statusBoard struct {
 	metrics       *Metrics
 	notifications notificationBuffer
 	locks         source.LockWatch
+	stalls        stall.Set
 	stability     progress.Stability
 	snapshot      atomic.Pointer[snapshotRun] // the latest snapshot in this process
 	start         atomic.Pointer[event.State] // the state at which the latest session began

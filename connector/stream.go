@@ -157,7 +157,8 @@ func (s *session) snapshotPipeline(src Source) pipeline.Config {
 		Source: src, Encoder: s.encoder, Sink: s.out.sink, Metrics: snapshotPipelineMetrics{pipelineMetrics{s.deps.Metrics}}, State: s.at.state,
 		Workers: s.deps.Workers, QueueBytes: s.cfg.QueueBytes, Atomic: s.out.guarantee.StoresState(), EventIDs: s.cfg.EventIDs, Revisions: s.revisionSettings(),
 		Version: s.at.tracker.Version, StoreTables: s.out.storeTables, Capture: s.cfg.Filter.Table, Restart: snapshot.ErrOld,
-		Marks: s.marks, OnPlan: s.out.causes.FirstRecord, OnPlaceholders: placeholders.Observe, BeforeDelivery: s.out.causes.PostponedCheck(),
+		Withholder: s.out.causes.NewWithholder(true),
+		Marks:      s.marks, OnPlan: s.out.causes.FirstRecord, OnPlaceholders: placeholders.Observe, BeforeDelivery: s.out.causes.PostponedCheck(),
 	}
 	if len(s.cfg.Format.Contracts) > 0 {
 		p.Contracts = &pipeline.Contracts{HasChangeTopic: s.cfg.Filter.HasChangeTopic, CheckDDL: s.contractTables(s.at.tracker).CheckDDL, StoreState: s.out.storeState}
@@ -182,6 +183,7 @@ func (s *session) streamPipeline(ctx context.Context, src Source) (pipeline.Conf
 		return p, err
 	}
 	p.Heartbeats, p.SkipRows, p.Server = s.newHeartbeats(), s.reader.skipFunc(), s.at.server
+	p.Withholder = s.out.causes.NewWithholder(false)
 	p.VerifySplits = s.cfg.Archive != nil || p.Contracts != nil
 	if s.at.ledger != nil {
 		p.Lineage = s.at.ledger

@@ -133,8 +133,9 @@ func checkMasks(c *config.Config, tables []*schema.Table) error {
 	var errs []error
 	for _, t := range tables {
 		if c.Filter.HasChangeTopic(t.ID) {
-			_, err := e.Plan(t)
-			errs = append(errs, err)
+			if _, err := e.Plan(t); !c.MarksFailedTables || !problem.Of(err).Naming {
+				errs = append(errs, err)
+			}
 		}
 	}
 	return errors.Join(errs...)

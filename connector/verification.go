@@ -12,6 +12,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/health/humanize"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem/stall"
 	"cdcd/internal/verify/auto"
 	"cdcd/internal/verify/repair"
 	"cdcd/schema"
@@ -58,21 +59,6 @@ func (c *Connector) allowVerifications(s *session) (end func(stalled bool)) {
 	})
 }
 
-// rereadConfig returns the configuration with the current credentials and server list.
-func (c *Connector) rereadConfig() (config.Config, error) {
-	cfg := c.cfg
-	if c.deps.Reread == nil {
-		return cfg, nil
-	}
-	now, err := c.deps.Reread()
-	if err != nil {
-		return cfg, fmt.Errorf("%w: %w", errUnresolved, err)
-	}
-	copyCredentials(&cfg, now)
-	cfg.Servers = now.Servers
-	return cfg, nil
-}
-
 // barrier adds the marks of a verification to the barrier of the stream.
 func (c *Connector) barrier(ctx context.Context, r repair.BarrierRequest) (repair.BarrierResponse, error) {
 	if r.Receipt != "" && !c.cfg.Snapshot.Streams() {
@@ -89,6 +75,11 @@ func (c *Connector) barrier(ctx context.Context, r repair.BarrierRequest) (repai
 		response.Request = jobs.DescribeRequest(c.status.signals.Load(), r.Receipt)
 		response.Request.SnapshotLetters = c.status.snapshotLetters.Load()
 		c.Status().addLiveProgress(response.Request)
+		for _, s := range c.listStalls() {
+			if s.Activity == stall.Snapshot {
+				response.Request.Delay = cmp.Or(response.Request.Delay, s.Cause.Error())
+			}
+		}
 	}
 	if err != nil || !response.Reached || !r.Checkpoint {
 		return response, err

@@ -146,7 +146,7 @@ func (a Admin) awaitEnded(ctx context.Context, name string) error {
 		}
 		switch c := v.Connectors[name]; {
 		case c.Node != "" && c.Target == offsets.Running.String():
-			return fmt.Errorf("connector %s runs on node %s: %w, with cdcd connectors stop %s", name, c.Node, errStopFirst, message.ShellWord(name))
+			return fmt.Errorf("connector %s runs on node %s: %w, with %s", name, c.Node, errStopFirst, message.Command("connectors stop", "", name))
 		case c.Node != "":
 			requestedAt = time.Time{}
 		case requestedAt.IsZero(): // the leader has just unassigned it

@@ -17,8 +17,9 @@ import (
 const archiverStartsFile = "archiver-starts.json"
 
 var (
-	errArchiverCrashLoop = problem.Errorf("archive.crash-loop", "the process exited uncleanly %d times while this archiver was starting; check for an out-of-memory kill, then run cdcd connectors restart", maxStartAttempts)
-	errArchiverQueued    = problem.New("archive.crash-suspected", "the process exited uncleanly while this archiver was starting, so it waits until other archivers and connectors are stable")
+	errArchiverCrashLoop = problem.Kind{Code: "archive.crash-loop", Advice: problem.Advise("Then run %s", problem.Restart())}.
+				Errorf("the process exited uncleanly %d times while this archiver was starting; check for an out-of-memory kill", maxStartAttempts)
+	errArchiverQueued = problem.New("archive.crash-suspected", "the process exited uncleanly while this archiver was starting, so it waits until other archivers and connectors are stable")
 )
 
 // archiverGuard applies a [crashGuard] to the archivers of a node. It is not safe for concurrent use.

@@ -17,6 +17,7 @@ import (
 	"cdcd/internal/archive/archiver"
 	"cdcd/internal/mark"
 	"cdcd/internal/problem"
+	"cdcd/internal/problem/stall"
 	"cdcd/internal/verify"
 	"cdcd/offsets"
 	"cdcd/schema"
@@ -85,10 +86,10 @@ func (c *monitoredConnector) setArchiverMode(ctx context.Context, mode archiverM
 	}
 	log = log.With(zap.String("connector", c.name))
 	if mode == archiverCrashed {
-		log.Error("not starting an archiver that may crash the process", zap.Error(errArchiverCrashLoop))
+		log.Error("not starting an archiver that may crash the process", zap.Error(problem.Explain(errArchiverCrashLoop, c.name)))
 	}
 	a := &startedArchiver{Archiver: archiver.New(&archivedConnector{storedConnector: c.storedConnector, log: log, findRecorder: c.findRecorder}, log), mode: mode}
-	ctx, a.stop = context.WithCancel(ctx)
+	ctx, a.stop = context.WithCancel(stall.With(ctx, &c.stalls))
 	c.archiver.Store(a)
 	if mode == archiverRunning {
 		wg.Go(func() { a.Run(ctx) })
@@ -222,7 +223,7 @@ func (c *monitoredConnector) archiveStatus() *archiver.Status {
 	if s != nil && a.mode == archiverQueued {
 		s.Err = errArchiverQueued
 	} else if s != nil && a.mode == archiverCrashed {
-		s.State, s.Err = archiver.Failed, errArchiverCrashLoop
+		s.State, s.Err = archiver.Failed, problem.Explain(errArchiverCrashLoop, c.name)
 	}
 	return s
 }

@@ -10,6 +10,7 @@ import (
 	"cdcd/api/connect"
 	"cdcd/binlog"
 	"cdcd/connector"
+	"cdcd/internal/problem"
 	"cdcd/internal/reset/edit"
 	"cdcd/offsets"
 	"cdcd/schema"
@@ -49,7 +50,7 @@ func (c connectWorker) EditState(ctx context.Context, name string, r edit.Reques
 	}
 	change, err := r.Plan(ctx, sc)
 	if err != nil {
-		return nil, asProblem(wrapUnavailable(err), http.StatusBadRequest, source.ErrNoPlace, binlog.ErrBadGTID, connector.ErrNoReset, schema.ErrDefinition)
+		return nil, asProblem(problem.Explain(wrapUnavailable(err), name), http.StatusBadRequest, source.ErrNoPlace, binlog.ErrBadGTID, connector.ErrNoReset, schema.ErrDefinition)
 	}
 	change.SetDigest(sc.offsets.Raft.Session, sc.sealed)
 	switch confirm {

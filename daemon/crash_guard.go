@@ -18,8 +18,8 @@ const (
 	// suspectTimeout is the longest time that one suspect can delay the start of the next. A
 	// suspect is a connector that may have crashed the process; see [crashGuard].
 	suspectTimeout = 5 * time.Minute
-	// These delays apply to a starting connector that reports an error. Such a connector is
-	// waiting for a server, so it is unlikely to crash the process.
+	// These delays apply to a starting connector that waits or reports an error. Such a
+	// connector reads no data, so it is unlikely to crash the process.
 	//   - After blamelessAfter, a crash is no longer blamed on the connector.
 	//   - After yieldAfter, the next connector suspected of a crash may start.
 	//
@@ -30,8 +30,9 @@ const (
 )
 
 var (
-	errCrashLoop = problem.Errorf("node.crash-loop", "the process exited uncleanly %d times while this connector was starting; "+
-		"check the log for a fatal error and the system for an out-of-memory kill, then run cdcd connectors resume", maxStartAttempts)
+	errCrashLoop = problem.Kind{Code: "node.crash-loop", Advice: problem.Advise("Then run %s", problem.Resume())}.
+			Errorf("the process exited uncleanly %d times while this connector was starting; "+
+			"check the log for a fatal error and the system for an out-of-memory kill", maxStartAttempts)
 	errSuspectQueued = problem.New("node.crash-suspected", "waiting for another connector to catch up, because connectors start one at a time after a crash")
 )
 
@@ -48,11 +49,27 @@ type attempt struct {
 	started      time.Time
 	cleared      bool
 	failingSince time.Time // zero while the connector reports no error
+	waitingSince time.Time // zero unless the connector waits for its turn, its server or its takeover
 }
 
-// blockedFor reports whether the connector has reported an error for at least d.
+// blockedFor reports whether the connector has waited, or reported an error, for at least d.
 func (a *attempt) blockedFor(d time.Duration, now time.Time) bool {
-	return !a.failingSince.IsZero() && now.Sub(a.failingSince) >= d
+	return slices.ContainsFunc([]time.Time{a.failingSince, a.waitingSince}, func(since time.Time) bool { return !since.IsZero() && now.Sub(since) >= d })
+}
+
+// setWaiting records that a connector begins or ends to wait. It reports whether its start must be counted again
+// before it continues.
+func (g *crashGuard) setWaiting(j connector.Job, waiting bool, now time.Time) (recount bool) {
+	a, ok := g.attempts[j.Name]
+	switch {
+	case !ok || !sameJob(a.job, j) || a.cleared:
+	case waiting:
+		a.waitingSince = cmp.Or(a.waitingSince, now)
+	default:
+		recount = a.blockedFor(blamelessAfter, now)
+		a.waitingSince, a.failingSince = time.Time{}, time.Time{}
+	}
+	return recount
 }
 
 // crashGuard decides which connectors may start, so that a connector that crashes the process
@@ -230,7 +247,7 @@ func (g *crashGuard) selectJobs(keep func(connector.Job) bool) (jobs []connector
 func (g *crashGuard) status(name string) connector.Status {
 	switch n := g.suspects[name].Attempts; {
 	case n >= maxStartAttempts:
-		return connector.Status{Phase: connector.Failed, Err: errCrashLoop}
+		return connector.Status{Phase: connector.Failed, Err: problem.Explain(errCrashLoop, name)}
 	case n > 0:
 		return connector.Status{Phase: connector.Starting, Err: errSuspectQueued}
 	}

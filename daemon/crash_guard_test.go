@@ -242,3 +242,23 @@ func TestRunner_PanicWhileLoadingAConfiguration(t *testing.T) {
 		t.Errorf("got %v, %v", c, err)
 	}
 }
+
+func TestCrashGuard_CountsStartAgainAfterWait(t *testing.T) {
+	n := newGuardedNode(t, "a")
+	n.guard.setWaiting(n.jobs[0], true, n.now)
+	if n.guard.setWaiting(n.jobs[0], false, n.now.Add(blamelessAfter/2)) {
+		t.Error("a short wait delays the connector")
+	}
+	n.guard.setWaiting(n.jobs[0], true, n.now)
+	n.step(blamelessAfter)
+	if len(n.disk) > 0 {
+		t.Errorf("a waiting connector is blamed: %v", n.disk)
+	}
+	if !n.guard.setWaiting(n.jobs[0], false, n.now) {
+		t.Error("the connector may read data before its start is counted")
+	}
+	n.step(0)
+	if n.disk["a"].Attempts != 1 {
+		t.Errorf("got %v, want one attempt", n.disk)
+	}
+}

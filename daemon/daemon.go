@@ -19,6 +19,7 @@ import (
 	"cdcd/cluster"
 	"cdcd/connector/config"
 	"cdcd/connector/configfile"
+	"cdcd/connector/incremental"
 	"cdcd/connector/property"
 	"cdcd/internal/problem"
 )
@@ -82,9 +83,9 @@ func Start(ctx context.Context, s Settings, log *zap.Logger) (*Daemon, error) {
 	if err := d.startRaft(ctx, s.Config, registry); err != nil {
 		return nil, err
 	}
-	login := newKafkaLogin(s)
-	d.runner = newRunner(ctx, d, d.topics.wrapOpener(login.openSink), login.openTopic, key, registry)
-	d.runner.verifier = newVerifier(s.Config, login, d.runner.listWriters)
+	targets := s.withKafkaReload()
+	d.runner = newRunner(ctx, d, d.topics.wrapOpener(targets.openSink), incremental.KafkaTopics(targets.Kafka), key, registry)
+	d.runner.verifier = newVerifier(s.Config, targets.Kafka, d.runner.listWriters)
 	if err := d.startHTTP(ctx, s, rules, registry); err != nil {
 		return nil, errors.Join(err, d.Stop(ctx))
 	}

@@ -12,6 +12,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/wait"
 	"cdcd/sink/kafka"
 	"cdcd/sink/target"
 )
@@ -47,7 +48,7 @@ func TestKafkaLogin_Reread(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	login := newKafkaLogin(s)
+	login := s.withKafkaReload()
 	open := func() error {
 		out, err := login.openSink(t.Context(), cfg, target.Hooks{Health: func(error) {}})
 		if err == nil {
@@ -61,12 +62,7 @@ func TestKafkaLogin_Reread(t *testing.T) {
 	if err := os.WriteFile(password, []byte("new\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := open(); !kafka.Unauthorized(err) {
-		t.Fatalf("before it was read again: %v", err)
-	}
-	if err := open(); err != nil {
-		t.Error(err)
-	}
+	wait.Until(t, "a login with the new password", func() bool { return open() == nil })
 }
 
 func TestKafkaLogin_InheritedByWorkerConverter(t *testing.T) {

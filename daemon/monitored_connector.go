@@ -8,9 +8,12 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/base/relogin"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem/stall"
 	"cdcd/internal/server/monitor"
 	"cdcd/offsets"
+	"cdcd/source"
 )
 
 // storedConnector reads a connector's configuration from raft.
@@ -51,6 +54,8 @@ type monitoredConnector struct {
 	archiver atomic.Pointer[startedArchiver] // nil if the archive is off
 	failover atomic.Pointer[monitor.Failover]
 
+	stalls stall.Set // those of the monitor and the archiver
+
 	parsed  *monitor.Config
 	version configVersion // version of the configuration cached in c.parsed
 }
@@ -66,6 +71,10 @@ func (c *monitoredConnector) Config(refresh bool) (*monitor.Config, error) {
 	if err != nil {
 		return nil, err
 	}
+	cfg.Keeper = relogin.New(func() (source.Credentials, error) {
+		now, err := c.parse(sealed)
+		return now.Source().Credentials(), err
+	}, source.Credentials.Equal)
 	c.parsed, c.version = monitorConfig(cfg), version
 	return c.parsed, nil
 }

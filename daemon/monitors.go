@@ -22,6 +22,7 @@ import (
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
 	"cdcd/internal/problem"
+	"cdcd/internal/problem/stall"
 	"cdcd/internal/server/monitor"
 	"cdcd/offsets"
 	"cdcd/retry"
@@ -35,6 +36,7 @@ type monitors struct {
 	nodeID       string
 	listRuns     func() []connector.Run           // must be set before run is called
 	findRecorder func(name string) *mark.Recorder // likewise; see [connector.Manager.Marks]
+	listStalls   func(name string) []stall.Stall  // likewise
 	limiter      monitor.Limiter
 	running      atomic.Pointer[map[string]runningMonitor] // by connector name; copy-on-write
 }
@@ -105,7 +107,7 @@ func (m *monitors) run(ctx context.Context, node *cluster.Node, key property.Key
 			r.connector.setArchiverMode(ctx, modes[name], &wg, log)
 			r.hasFrontier = r.connector.isArchiveListed()
 			if was, running := previous[name]; !running {
-				ctx, stop := context.WithCancel(ctx)
+				ctx, stop := context.WithCancel(stall.With(ctx, &r.connector.stalls))
 				started := monitor.New(r.connector, &m.limiter, log.With(zap.String("connector", name)))
 				wg.Go(func() { started.Run(ctx) })
 				r.Monitor, r.stop = started, stop
@@ -209,6 +211,7 @@ func (m *monitors) Describe(chan<- *prometheus.Desc) {}
 func (m *monitors) Collect(to chan<- prometheus.Metric) {
 	m.forEachStatus(func(name string, s *monitor.Status, _ bool) { s.Collect(name, to) })
 	m.forEachArchive(func(name string, s *archiver.Status) { s.Collect(name, to) })
+	m.forEachStall(func(name string, s stall.Stall) { collectStall(name, s, to) })
 }
 
 // maxReportedWarnings limits the warnings per connector in a node's heartbeat to the leader. A
@@ -241,6 +244,10 @@ func (m *monitors) sourceReports() map[string]*cluster.SourceReport {
 			r := all[name]
 			r.Warnings, r.Impacts = append(r.Warnings, f.String()), append(r.Impacts, status.Impact{Link: status.ArchiveLink, Health: status.Warning})
 		}
+	})
+	m.forEachStall(func(name string, s stall.Stall) {
+		all[name] = cmp.Or(all[name], &cluster.SourceReport{Replication: "unknown"})
+		addStall(all[name], s)
 	})
 	return all
 }

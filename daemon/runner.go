@@ -57,7 +57,7 @@ func newRunner(ctx context.Context, d *Daemon, sinks connector.SinkOpener, topic
 	r.metrics.key, r.metrics.listOwned = key, func() map[string][]byte { return listOwnedConfigs(d.node) }
 	registry.MustRegister(&r.metrics)
 	r.manager = connector.NewManager(ctx, r.buildConnector)
-	d.monitors.listRuns, d.monitors.findRecorder = r.manager.Runs, r.manager.Marks
+	d.monitors.listRuns, d.monitors.findRecorder, d.monitors.listStalls = r.manager.Runs, r.manager.Marks, r.manager.Stalls
 	r.starter = openStarter(ctx, r.manager, d.dataDir, r.wantedRevision, d.log)
 	return r
 }
@@ -120,6 +120,7 @@ func (r *runner) newConnector(j connector.Job, props property.Map) (*connector.C
 		return cfg, err
 	}
 	return connector.New(cfg, connector.Deps{
+		OnWait: func(ctx context.Context, waiting bool) { r.starter.setWaiting(ctx, j, waiting) },
 		Reread: reread, Key: r.key, DataDir: r.worker.DataDir, Verifier: auto.Host{Node: r.verifier, Identity: identifyConfig(j.Config, r.worker)},
 		Store: raftStore{r.node.Store(j.Name, offsets.Generation(j.Generation)), &r.tables}, OpenSink: r.sinks, OpenTopic: r.topics, Metrics: r.metrics.forConnector(cfg), SpillDir: r.dataDir, Turns: r.limiter,
 		Logger: r.log.With(zap.String("connector", j.Name), zap.Uint64("generation", j.Generation)),

@@ -11,6 +11,7 @@ import (
 
 	"cdcd/connector"
 	"cdcd/internal/base/panics"
+	"cdcd/internal/problem"
 )
 
 const (
@@ -34,7 +35,8 @@ type starter struct {
 	revision func(name string) uint64
 
 	changed chan struct{}
-	stop    func() // ends the run goroutine, and waits for it
+	flushes chan chan struct{} // the run goroutine closes each one after a step
+	stop    func()             // ends the run goroutine, and waits for it
 
 	mu      sync.Mutex // guards the fields below
 	guard   *crashGuard
@@ -51,12 +53,12 @@ func openStarter(ctx context.Context, m *connector.Manager, dir string, revision
 	file := openStartFile(dir, startsFile, log)
 	for name, note := range file.saved {
 		if note.Attempts >= maxStartAttempts {
-			log.Error("not starting a connector that may crash the process", zap.String("connector", name), zap.Error(errCrashLoop))
+			log.Error("not starting a connector that may crash the process", zap.String("connector", name), zap.Error(problem.Explain(errCrashLoop, name)))
 		} else {
 			log.Warn("an earlier process exited uncleanly while a connector was starting; check for an out-of-memory kill or a panic", zap.String("connector", name), zap.Int("attempts", note.Attempts))
 		}
 	}
-	s := &starter{manager: m, file: file, revision: revision, changed: make(chan struct{}, 1), guard: newCrashGuard(maps.Clone(file.saved))}
+	s := &starter{manager: m, file: file, revision: revision, changed: make(chan struct{}, 1), flushes: make(chan chan struct{}), guard: newCrashGuard(maps.Clone(file.saved))}
 	s.stop = panics.Go(context.WithoutCancel(ctx), s.run)
 	return s
 }
@@ -118,6 +120,23 @@ func (s *starter) mustWaitLocked(j connector.Job) bool {
 	return slices.Contains(s.held, j.Name) || slices.Contains(s.outdated, j.Name) || (s.heldByPeers != nil && s.heldByPeers(j.Name)) || j.Revision < s.revision(j.Name)
 }
 
+// setWaiting implements [connector.Deps.OnWait]. If the start is no longer counted on disk, the connector
+// continues only once it is, because its first row may crash the process.
+func (s *starter) setWaiting(ctx context.Context, j connector.Job, waiting bool) {
+	s.mu.Lock()
+	recount := s.guard.setWaiting(j, waiting, time.Now())
+	s.mu.Unlock()
+	if !recount {
+		return
+	}
+	done := make(chan struct{})
+	select {
+	case s.flushes <- done:
+		<-done
+	case <-ctx.Done():
+	}
+}
+
 // wakeUp makes the run goroutine look for connectors to start.
 func (s *starter) wakeUp() {
 	select {
@@ -147,6 +166,10 @@ func (s *starter) run(ctx context.Context) {
 		select {
 		case <-s.changed:
 		case <-poll:
+		case done := <-s.flushes:
+			s.step(time.Now())
+			close(done)
+			continue
 		case <-ctx.Done():
 			return
 		}

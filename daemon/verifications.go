@@ -78,14 +78,13 @@ func (r *runner) serveVerifications(ctx context.Context, name string, request co
 	return s.Approve(ctx, *request.Approve)
 }
 
-func newVerifier(cfg Config, login *kafkaLogin, listWriters func() repair.Writers) *auto.Node {
+func newVerifier(cfg Config, brokers kafka.Config, listWriters func() repair.Writers) *auto.Node {
 	dir, maxBytes := cfg.workDir()
 	commandDir, _ := verify.DefaultWorkDir(cfg.Cluster.Name) // the user may have no cache directory
 	return auto.NewNode(auto.NodeConfig{
 		WorkDir: dir, CommandDir: commandDir, MaxBytes: maxBytes, ListWriters: listWriters,
 		Kafka: func(c *config.Config) kafka.Config {
-			login.reloadCredentials() // a run needs new connections, and may follow a rotation
-			return c.KafkaTarget(login.currentSettings().Kafka, cfg.Cluster.Name, nil).Config
+			return c.KafkaTarget(brokers, cfg.Cluster.Name, nil).Config
 		},
 	})
 }

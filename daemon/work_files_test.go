@@ -11,6 +11,7 @@ import (
 
 	"cdcd/connector/property"
 	"cdcd/internal/verify"
+	"cdcd/sink/kafka"
 )
 
 func TestWorkKey_NeedsSecretAndSurvivesRestart(t *testing.T) {
@@ -50,7 +51,7 @@ func TestExpireFiles_IncludesInterruptedCommands(t *testing.T) {
 		own, foreign := create("connector-0123456789abcdef01234567"), create("connector-files")
 		for _, expired := range []bool{false, true} {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Hour)
-			newVerifier(cfg, nil, nil).ExpireFiles(ctx)
+			newVerifier(cfg, kafka.Config{}, nil).ExpireFiles(ctx)
 			cancel()
 			if _, err := os.Stat(own); (err != nil) != expired {
 				t.Errorf("got %v, want expired=%v", err, expired)

@@ -5,6 +5,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/base/redact"
+	"cdcd/internal/base/relogin"
 	"cdcd/internal/cloud/awsauth"
 )
 
@@ -18,9 +19,11 @@ type Config struct {
 	User string
 	// UserReference is the reference, such as ${env:NAME}, that User was read from, if any.
 	// Login errors show it instead of the user name.
-	UserReference  string
-	Password       redact.Secret
-	IAM            *awsauth.RDS // if set, each login uses TLS and a new token instead of Password
+	UserReference string
+	Password      redact.Secret
+	IAM           *awsauth.RDS // if set, each login uses TLS and a new token instead of Password
+	// Keeper replaces the credentials after a refused login, and delays the next one. It may be nil.
+	Keeper         *relogin.Keeper[Credentials]
 	TLS            TLS
 	KeyInClear     bool // a login may fetch the server's RSA key without TLS
 	ConnectTimeout time.Duration

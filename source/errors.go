@@ -38,7 +38,9 @@ var (
 	// ErrTimeout reports that the login took longer than connect.timeout.ms.
 	ErrTimeout = problem.Kind{Code: "source.connection-lost", Retry: problem.Always, Class: problem.Source}.
 			New("timed out waiting for the server")
-	errNotMySQL = problem.Kind{Code: "source.protocol", Retry: problem.AfterFirstStart, Class: problem.Source}.
+	// ErrNoResponse is the reason why an activity waits for a query.
+	ErrNoResponse = problem.New("source.no-response", "the database has not responded to a query")
+	errNotMySQL   = problem.Kind{Code: "source.protocol", Retry: problem.AfterFirstStart, Class: problem.Source}.
 			New("cannot parse the server's response; check that database.port is the port of MySQL or MariaDB")
 )
 

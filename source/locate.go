@@ -63,7 +63,7 @@ func locate(ctx context.Context, s *Server, cfg Config, info ServerInfo, pos eve
 // server list, cfg must be the result of [Config.Choose] that s was dialed with.
 func (s *Server) BinlogConfig(cfg Config, info ServerInfo) binlog.Config {
 	return binlog.Config{
-		Flavor: info.Flavor, Host: cfg.Host, Port: cfg.Port, User: cfg.User, Password: cfg.Password.Reveal(), Token: cfg.TokenFunc(), TLS: s.TLS(),
+		Flavor: info.Flavor, Host: cfg.Host, Port: cfg.Port, User: cfg.User, Password: cfg.Password.Reveal(), Account: cfg.AccountFunc(), Token: cfg.TokenFunc(), TLS: s.TLS(),
 		ConnectTimeout: cfg.ConnectTimeout, Session: SessionSettings(), Server: info.ServerID, Instance: info.Instance, RefuseCleartext: !cfg.KeyInClear,
 	}
 }

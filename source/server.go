@@ -74,6 +74,10 @@ func connect(ctx context.Context, cfg Config, multiStatements bool) (*Server, er
 	if err != nil {
 		return nil, err
 	}
+	return cfg.logInWithKeeper(ctx, func(cfg Config) (*Server, error) { return connectOnce(ctx, cfg, multiStatements) })
+}
+
+func connectOnce(ctx context.Context, cfg Config, multiStatements bool) (*Server, error) {
 	s, err := dialAndLogIn(ctx, cfg, multiStatements)
 	if err != nil {
 		user := cmp.Or(cfg.UserReference, cfg.User)

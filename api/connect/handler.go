@@ -1,6 +1,7 @@
 package connect
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/api/access"
+	"cdcd/internal/problem"
 	"cdcd/offsets"
 )
 
@@ -135,7 +137,7 @@ func (c rest) newHandler(timeout time.Duration, do endpoint) http.HandlerFunc {
 		}
 		a, err := do(r.WithContext(ctx))
 		if err != nil {
-			Refuse(w, err)
+			Refuse(w, problem.Explain(err, cmp.Or(r.PathValue("name"), problem.Placeholder)))
 			return
 		}
 		for name, value := range a.header {

@@ -78,7 +78,7 @@ func deleteAction(ctx context.Context, c connectorControl, name string) (string,
 func restartAction(ctx context.Context, c connectorControl, name string) (string, error) {
 	target, err := c.restart(ctx, name)
 	if target != offsets.Running.String() {
-		return "Connector " + name + " remains " + target + ". Start it with cdcd connectors resume " + message.ShellWord(name) + ".", err
+		return "Connector " + name + " remains " + target + ". Start it with " + message.Command("connectors resume", "", name) + ".", err
 	}
 	return "Restarted connector " + name + ".", err
 }

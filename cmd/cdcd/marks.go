@@ -124,9 +124,9 @@ func (f dismissFlags) run(cmd *cobra.Command, n nodeClient, name string) error {
 	}
 	marks, unit := selectMarks(list, !request.Reason.IsDamage())
 	if request.Outputs, err = f.selectOutputs(marks); err != nil {
-		listing := "cdcd marks list " + message.ShellWord(name)
+		listing := message.Command("marks list", "", name)
 		if !request.Reason.IsDamage() {
-			listing += " --unverified"
+			listing = message.Command("marks list", "--unverified", name)
 		}
 		return fmt.Errorf("nothing was dismissed: %w; see %s", err, listing)
 	}

@@ -63,7 +63,7 @@ func explainMarks(cmd *cobra.Command, n nodeClient, name string, marks []status.
 func verificationNotes(name string, v status.Verification, offersApproval bool) []string {
 	lines := humanize.VerificationNotes(v)
 	if v.Wait != nil && offersApproval {
-		lines = append(lines, "Approve it: cdcd marks approve "+message.ShellWord(name))
+		lines = append(lines, "Approve it: "+message.Command("marks approve", "", name))
 	}
 	for i, line := range lines {
 		lines[i] = "  " + event.Printable(line)
@@ -150,7 +150,7 @@ func (f approveFlags) run(cmd *cobra.Command, n nodeClient, name string) error {
 		}
 	}
 	if len(repairs) == 0 {
-		return fmt.Errorf("no matching repair waits for approval; see cdcd marks list %s --verifications", message.ShellWord(name))
+		return fmt.Errorf("no matching repair waits for approval; see %s", message.Command("marks list", "--verifications", name))
 	}
 	printf("Connector %s will delete %s and publish %s in %s. Check that it reads the right database.\n",
 		name, humanize.Plural(int(deletes), "key"), humanize.Plural(int(writes), "row"), humanize.Plural(len(repairs), "topic"))

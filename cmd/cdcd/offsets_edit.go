@@ -60,7 +60,7 @@ func (f *editFlags) confirmChange(cmd *cobra.Command, s stateAccess, r edit.Requ
 // resumeHint returns the instruction for resuming the connector.
 func (f *editFlags) resumeHint(s stateAccess) string {
 	if s.Online() {
-		return "Run cdcd connectors resume " + message.ShellWord(f.connector) + "."
+		return "Run " + message.Command("connectors resume", "", f.connector) + "."
 	}
 	return "Start the daemon."
 }

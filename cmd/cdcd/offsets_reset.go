@@ -70,7 +70,7 @@ func resetOffsets(cmd *cobra.Command, f resetFlags) error {
 		}
 		text := "Done. " + f.resumeHint(s) + "\n"
 		if positions.Sink == "" {
-			text += "Once the connector has caught up, run cdcd verify " + message.ShellWord(f.connector) + " --repair --restart.\n"
+			text += "Once the connector has caught up, run " + message.Command("verify", "--repair --restart", f.connector) + ".\n"
 		}
 		return change, printText(cmd.OutOrStdout(), text)
 	})

@@ -127,7 +127,7 @@ func (f *snapshotFlags) run(cmd *cobra.Command, c connectorControl, args []strin
 	case r.State == repair.SnapshotComplete:
 		printf("Completed the snapshot of %s: %s read.\n", tables, humanize.Plural(int(r.Rows), "row"))
 	default:
-		printf("Queued the snapshot of %s. Follow it with cdcd status %s.\n", tables, message.ShellWord(r.Connector))
+		printf("Queued the snapshot of %s. Follow it with %s.\n", tables, message.Command("status", "", r.Connector))
 	}
 	return err
 }
@@ -153,8 +153,8 @@ func (f *snapshotFlags) execute(cmd *cobra.Command, c connectorControl, r *snaps
 		return cancelSnapshots(ctx, c, m, r)
 	}
 	if v.Level < offsets.Level4 {
-		return fmt.Errorf("cdcd snapshot needs a finalized cluster; run cdcd cluster finalize, or start the snapshot with:\ncdcd connectors signal %s --type %s --data %s",
-			message.ShellWord(r.Connector), m.Type, message.ShellWord(m.Data))
+		return fmt.Errorf("cdcd snapshot needs a finalized cluster; run cdcd cluster finalize, or start the snapshot with:\n%s",
+			message.Command("connectors signal", "--type "+m.Type+" --data "+message.ShellWord(m.Data), r.Connector))
 	}
 	w := snapshotWaiter{control: c, flags: f, signal: m, report: r, progress: newStepProgress(cmd.ErrOrStderr())}
 	return w.run(ctx)

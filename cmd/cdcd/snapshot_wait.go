@@ -52,7 +52,7 @@ func (w *snapshotWaiter) run(ctx context.Context) error {
 	if err == nil || !w.pending {
 		return err
 	}
-	advice := "The snapshot was not cancelled. Follow it with cdcd status " + message.ShellWord(w.report.Connector)
+	advice := "The snapshot was not cancelled. Follow it with " + message.Command("status", "", w.report.Connector)
 	if !w.flags.blocking {
 		advice += ", or cancel it with --cancel"
 	}
@@ -122,8 +122,8 @@ func (w *snapshotWaiter) handleReceipt(r *repair.SnapshotRequest) (done bool, _ 
 	switch {
 	case r.State == repair.SnapshotComplete && w.report.DeadLetters > 0:
 		w.report.State = repair.SnapshotIncomplete
-		return true, fmt.Errorf("the snapshot has ended, but it or a concurrent one wrote %s instead of rows; run cdcd dead-letters %s",
-			humanize.Plural(int(w.report.DeadLetters), "dead letter"), message.ShellWord(w.report.Connector))
+		return true, fmt.Errorf("the snapshot has ended, but it or a concurrent one wrote %s instead of rows; run %s",
+			humanize.Plural(int(w.report.DeadLetters), "dead letter"), message.Command("dead-letters", "", w.report.Connector))
 	case r.State == repair.SnapshotComplete, w.pending && w.flags.noWait:
 		return true, nil
 	case !w.pending:
@@ -178,7 +178,7 @@ func checkRunning(v cluster.View, name string) error {
 	case !known:
 		return unknownConnectorError(v, name)
 	case c.Target != offsets.Running.String():
-		return fmt.Errorf("connector %s is %s; run cdcd connectors resume %s", name, c.Target, message.ShellWord(name))
+		return fmt.Errorf("connector %s is %s; run %s", name, c.Target, message.Command("connectors resume", "", name))
 	case c.Phase == string(connector.Failed):
 		return fmt.Errorf("connector %s has failed: %s", name, c.Error)
 	}

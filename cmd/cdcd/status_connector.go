@@ -10,6 +10,7 @@ import (
 
 	"cdcd/cluster"
 	"cdcd/connector"
+	"cdcd/event"
 	"cdcd/internal/base/message"
 	"cdcd/internal/health/runbook"
 	"cdcd/internal/health/status"
@@ -46,13 +47,18 @@ func (s nodeStatus) checkConnector(name string) error {
 	return staleViewError(s.Cluster)
 }
 
-// remedyLines returns the catalogue's advice for a connector's error, or nil. It omits the node's
+// remedyLines returns the catalogue's advice for a connector's error or first stall, or nil. It omits the node's
 // URL, which may contain a password.
 func (s nodeStatus) remedyLines(name string) []string {
 	part := status.ConnectorPrefix + name
 	reason, cause := s.allReasons()[part], s.Causes[part]
 	if run := s.Cluster.Connectors[name].Run; run != nil && s.Reasons[part] == "" {
 		cause = run.Cause
+	}
+	if source := s.Cluster.Connectors[name].Source; reason == "" && source != nil {
+		if i := slices.IndexFunc(source.Impacts, func(i status.Impact) bool { return i.Activity != "" }); i >= 0 && i < len(source.Warnings) {
+			reason, cause = source.Warnings[i], problem.Report{Code: source.Impacts[i].Code}
+		}
 	}
 	if reason == "" || frozen.Recognize(cause, reason).Procedure {
 		return nil
@@ -61,7 +67,7 @@ func (s nodeStatus) remedyLines(name string) []string {
 	if !found {
 		return nil
 	}
-	return []string{"", "What to do: " + remedy.Text, "See /ui/runbook#" + remedy.Anchor + " on the status page."}
+	return []string{"", "What to do: " + event.Printable(remedy.For(name).Text), "See /ui/runbook#" + remedy.Anchor + " on the status page."}
 }
 
 func unknownConnectorError(v cluster.View, name string) error {

@@ -134,7 +134,11 @@ func (s nodeStatus) sourceWarnings(name string) (lines []string) {
 	}
 	for i, warning := range source.Warnings {
 		subject := "server of "
-		if i < len(source.Impacts) && source.Impacts[i].Link == status.ArchiveLink {
+		switch {
+		case i >= len(source.Impacts):
+		case source.Impacts[i].Activity != "":
+			subject = ""
+		case source.Impacts[i].Link == status.ArchiveLink:
 			subject = "archive of "
 		}
 		if !strings.Contains(s.Reasons[status.ReplicationPrefix+name], warning) {

@@ -26,7 +26,7 @@ func (s nodeStatus) markSection(name string) (lines []string) {
 		for _, g := range c.Marks.Groups {
 			lines = append(lines, markLines(g.Newest, "  ")...)
 			if more := int64(g.Count - len(g.Newest)); more > 0 {
-				lines = append(lines, event.Printable(fmt.Sprintf("  and %s more (%s); see cdcd marks list %s", humanize.Count(more), g.Reason, message.ShellWord(name))))
+				lines = append(lines, event.Printable(fmt.Sprintf("  and %s more (%s); see %s", humanize.Count(more), g.Reason, message.Command("marks list", "", name))))
 			}
 		}
 	}
@@ -34,7 +34,7 @@ func (s nodeStatus) markSection(name string) (lines []string) {
 		lines = append(lines, subject+": "+event.Printable(humanize.Unverified(u)+"; run "+u.Fix))
 	}
 	if c.DeadLetters > 0 {
-		lines = append(lines, fmt.Sprintf("%s: %s in total; see cdcd dead-letters %s", subject, humanize.Plural(int(c.DeadLetters), "dead letter"), message.ShellWord(name)))
+		lines = append(lines, fmt.Sprintf("%s: %s in total; see %s", subject, humanize.Plural(int(c.DeadLetters), "dead letter"), message.Command("dead-letters", "", name)))
 	}
 	return lines
 }

@@ -279,7 +279,7 @@ func (v *verifier) checkConnector(name, sinkType string) error {
 		return fmt.Errorf("it writes to %s, and cdcd verify reads only Kafka", sinkType)
 	}
 	if target := v.view.Connectors[name].Target; target != offsets.Running.String() {
-		return fmt.Errorf("it is %s, so its topics may lack recent changes; run cdcd connectors resume %s", target, message.ShellWord(name))
+		return fmt.Errorf("it is %s, so its topics may lack recent changes; run %s", target, message.Command("connectors resume", "", name))
 	}
 	return nil
 }

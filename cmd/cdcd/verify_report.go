@@ -11,6 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"cdcd/internal/base/message"
 	"cdcd/internal/health/humanize"
 	"cdcd/internal/verify"
 )
@@ -53,13 +54,13 @@ func (d *verifyDocument) conclude(failure error) error {
 	if d.ExitCode = verify.ExitCode(reports...); d.ExitCode == verify.ExitFailed {
 		failure = cmp.Or(failure, errors.New("a requested table was skipped, or there was nothing to compare"))
 	}
-	switch {
+	switch marked := slices.IndexFunc(reports, (*verify.Report).LeavesMarks); {
 	case failure != nil:
 		d.ExitCode, d.Error = verify.ExitFailed, failure.Error()
 	case d.ExitCode == verify.ExitDifferent:
 		failure = errors.New("the topics differ from the tables")
-	case d.ExitCode == verify.ExitUnknown && slices.ContainsFunc(reports, (*verify.Report).LeavesMarks):
-		failure = errors.New("no difference was found, but some marks remain; cdcd marks list NAME shows these suspect topics")
+	case d.ExitCode == verify.ExitUnknown && marked >= 0:
+		failure = fmt.Errorf("no difference was found, but some marks remain; %s shows these suspect topics", message.Command("marks list", "", reports[marked].Connector))
 	case d.ExitCode == verify.ExitUnknown:
 		failure = errors.New("no difference was found, but some keys or tables cannot be compared; the report gives the reasons")
 	case d.ExitCode == verify.ExitOutdated:

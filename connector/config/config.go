@@ -10,6 +10,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/base/java"
+	"cdcd/internal/base/relogin"
 	"cdcd/internal/cloud/awsauth"
 	"cdcd/internal/problem"
 	"cdcd/internal/verify/repair"
@@ -29,8 +30,9 @@ type Config struct {
 	Servers        *source.ServerList // nil unless database.hostname is a list; Host and Port are its first entry
 	User           string
 	Password       property.Secret
-	IAM            *awsauth.RDS // nil unless logins use IAM tokens
-	ServerID       uint32       // the connector's server ID as a replica
+	IAM            *awsauth.RDS                        // nil unless logins use IAM tokens
+	Keeper         *relogin.Keeper[source.Credentials] // see [source.Config.Keeper]
+	ServerID       uint32                              // the connector's server ID as a replica
 	TLS            source.TLS
 	KeyInClear     bool // a login may fetch the server's RSA key without TLS
 	ConnectTimeout time.Duration
@@ -41,6 +43,9 @@ type Config struct {
 	// InitialStatements run on every connection except the binlog connection. They may contain
 	// sensitive values and are never logged.
 	InitialStatements []string
+
+	// MarksFailedTables is set by cdcd.table.failure.handling.mode=mark.
+	MarksFailedTables bool
 
 	Snapshot      SnapshotConfig
 	Signals       SignalConfig
@@ -175,6 +180,7 @@ func parse(name string, g mergedProps, read func(map[string]string) (property.Va
 	c.Filter.lineage.Rules = p.parseHiding(&c)
 	c.Large = p.parseLarge(&c)
 	p.parseCompaction(&c)
+	c.MarksFailedTables = p.v.Choice("cdcd.table.failure.handling.mode") == "mark"
 	p.parseSinkType(&c)
 	c.Repair = p.parseRepair(&c)
 	p.reportDeferred()

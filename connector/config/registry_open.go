@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 
 	"cdcd/sink/format"
 	"cdcd/sink/printer/avro"
@@ -30,10 +29,10 @@ func OpenRegistries(ctx context.Context, cfg *format.Config, last error) error {
 // that it creates. If reread is not nil, they call it for new credentials after a rejected login.
 func OpenRegistryClients(ctx context.Context, cfg *format.Config, last error, reread func() (Config, error)) (clients []*registry.Client, err error) {
 	unavailable, _ := errors.AsType[*registry.UnavailableError](last)
+	if reread != nil {
+		addReloads(cfg, reread)
+	}
 	open := func(c registry.Config) (SchemaIDs, error) {
-		if reread != nil {
-			c.Reload = func() (registry.Config, error) { return reloadRegistry(ctx, c, reread) }
-		}
 		client, err := openClient(ctx, c, unavailable)
 		clients = append(clients, client)
 		return client, err
@@ -46,24 +45,6 @@ func OpenRegistryClients(ctx context.Context, cfg *format.Config, last error, re
 		*printer = opened
 	}
 	return clients, nil
-}
-
-// reloadRegistry returns the current settings of a registry. It returns c if the URLs have
-// changed, because the new credentials then belong to another registry.
-func reloadRegistry(ctx context.Context, c registry.Config, reread func() (Config, error)) (registry.Config, error) {
-	now, err := reread()
-	if err != nil {
-		return c, err
-	}
-	match := func(current registry.Config) (unused SchemaIDs, _ error) {
-		if current.Name == c.Name && slices.Equal(current.URLs, c.URLs) {
-			c = current
-		}
-		return unused, nil
-	}
-	_, keyErr := OpenRegistry(ctx, now.Format.KeyPrinter, match)
-	_, valueErr := OpenRegistry(ctx, now.Format.ValuePrinter, match)
-	return c, errors.Join(keyErr, valueErr)
 }
 
 // SchemaIDs resolves schemas to their registry ids. *registry.Client implements it. For AWS Glue,

@@ -48,7 +48,7 @@ func TestParseConfig_SignalChannels(t *testing.T) {
 func TestParseConfig_SignalSecurity(t *testing.T) {
 	base := kafka.Config{Brokers: []string{"own:9"}, ClientID: "me", TLS: &tls.Config{ServerName: "own"}, SASL: kafka.SASL{Mechanism: "PLAIN", User: "own"}}
 	channel := []string{"signal.enabled.channels", "kafka"}
-	if got := parsed(t, channel...).Signals.Kafka.Apply(base); !reflect.DeepEqual(got, base) {
+	if got := parsed(t, channel...).Signals.Kafka.Apply(base); !reflect.DeepEqual(got, base) { //nolint:govet // the only errors are in a nil keeper
 		t.Errorf("by itself: %+v", got)
 	}
 	c := parsed(t, append(channel, "signal.kafka.bootstrap.servers", "other:9", "signal.consumer.security.protocol", "SASL_PLAINTEXT",

@@ -15,7 +15,7 @@ import (
 // Source returns the settings for connections to the database server.
 func (c Config) Source() source.Config {
 	return source.Config{
-		Host: c.Host, Port: c.Port, List: c.Servers, User: c.User, UserReference: c.userReference, Password: c.Password, IAM: c.IAM, TLS: c.TLS, KeyInClear: c.KeyInClear,
+		Host: c.Host, Port: c.Port, List: c.Servers, User: c.User, UserReference: c.userReference, Password: c.Password, IAM: c.IAM, Keeper: c.Keeper, TLS: c.TLS, KeyInClear: c.KeyInClear,
 		ConnectTimeout: c.ConnectTimeout, QueryTimeout: c.QueryTimeout, LimitSignalSQL: c.LimitSignalSQL, InitialStatements: c.InitialStatements,
 		Flavor: c.Flavor, ServerID: c.ServerID, Queries: c.Format.Query, Comments: len(c.Format.Tags) > 0,
 	}

@@ -2,6 +2,7 @@ package incremental
 
 import (
 	"slices"
+	"sync/atomic"
 
 	"go.uber.org/zap"
 
@@ -35,7 +36,8 @@ type Backfill struct {
 	contracts []*contract.Contract
 	log       *zap.Logger
 
-	failed     map[schema.ID]bool      // waiting tables that are postponed; see Fail
+	failed     map[schema.ID]*backfillFailure
+	hasFailed  atomic.Bool             // failed may have entries
 	renames    []schema.Rename         // the net renames of the statement being read; see NoteDDL
 	withheld   map[event.Backfill]bool // see Withhold
 	undefined  bool                    // a waiting table has no definition
@@ -51,7 +53,7 @@ func NewBackfill(cfg config.Config, server source.ServerInfo, log *zap.Logger) (
 	if err := newWatermarks(cfg, server).checkSupported(); err != nil && cfg.Snapshot.NewTables {
 		return nil, problem.Errorf("snapshot.new-tables", "cannot use cdcd.snapshot.new.tables: %w", err)
 	}
-	return &Backfill{filter: cfg.Filter, snapshot: cfg.Snapshot, contracts: cfg.Format.Contracts, log: log, failed: map[schema.ID]bool{}}, nil
+	return &Backfill{filter: cfg.Filter, snapshot: cfg.Snapshot, contracts: cfg.Format.Contracts, log: log, failed: map[schema.ID]*backfillFailure{}}, nil
 }
 
 // Selects reports whether the configuration allows a backfill. b may be nil.
@@ -70,14 +72,20 @@ func (b *Backfill) allowedBackfills(id schema.ID) []event.Backfill {
 	return all
 }
 
-// Fail postpones a table until the next session, or until DDL changes it.
+// Fail postpones a table until the next session, or until DDL changes it. A missing privilege is retried sooner.
 func (b *Backfill) Fail(id schema.ID, err error) {
-	b.failed[id] = true
-	b.log.Error("cannot backfill a table; fix the cause and restart the connector", zap.Stringer("table", id), zap.Error(err))
+	if b.failed[id] == nil {
+		b.failed[id] = &backfillFailure{}
+	}
+	b.failed[id].postpone(err)
+	b.hasFailed.Store(true)
+	b.log.Error("cannot backfill a table; fix the cause, and restart the connector unless it was a missing privilege", zap.Stringer("table", id), zap.Error(err))
 }
 
-// Failed reports whether Fail was called for a table. b may be nil.
-func (b *Backfill) Failed(id schema.ID) bool { return b != nil && b.failed[id] }
+// Failed reports whether Fail has postponed a table. b may be nil.
+func (b *Backfill) Failed(id schema.ID) bool {
+	return b != nil && b.failed[id] != nil && b.failed[id].postponed
+}
 
 // NoteDDL records the renames of a statement that the tracker is about to apply. It collapses
 // chains of renames. It omits a table that replaces another one, as in an online schema change.
@@ -153,7 +161,7 @@ func (e *Stream) retryBackfills(d event.DDL) {
 	}
 	b.reexamine()
 	for _, ch := range d.Changes {
-		delete(b.failed, ch.ID)
+		b.forget(ch.ID)
 	}
 }
 
@@ -172,7 +180,7 @@ func (e *Stream) interruptBackfill(b event.Backfill) {
 			e.cancelUnlisted()
 		}
 	}
-	delete(e.cfg.Backfill.failed, b.Table)
+	e.cfg.Backfill.forget(b.Table)
 }
 
 // scheduleBackfill moves waiting tables to the queue of incremental snapshots. Tables that cannot
@@ -188,7 +196,7 @@ func (e *Stream) scheduleBackfill() {
 	queued, unsupported := len(e.signals.Tables), e.cfg.Marks.checkSupported()
 	for _, next := range e.signals.Backfill {
 		switch id := next.Table; {
-		case queued+len(chunked) >= 2*e.cfg.Threads+backfillBatch, b.failed[id]:
+		case queued+len(chunked) >= 2*e.cfg.Threads+backfillBatch, b.Failed(id):
 		case e.cfg.Current(id) == nil:
 			b.undefined = true
 		case b.snapshot.Select(id) != "", !e.hasUsableKey(id), unsupported != nil:

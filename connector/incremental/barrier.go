@@ -103,7 +103,11 @@ func (h *requestHandler) awaitPosition(ctx context.Context, position event.Posit
 	ctx, cancel := h.requestContext(ctx)
 	defer cancel()
 	if position.File == "" || position.Server != h.server.ServerID {
-		if position, err = h.queryEndAfter(ctx, func(*source.Server) error { return nil }); err != nil {
+		position, err = h.queryEndAfter(ctx, func(*source.Server) error { return nil })
+		if errors.Is(err, context.DeadlineExceeded) {
+			err = source.ErrNoResponse
+		}
+		if err != nil {
 			return position, false, requestError{fmt.Errorf("query the end of the binlog: %w", err), ErrBusy}
 		}
 	}

@@ -21,7 +21,7 @@ import (
 // topic.prefix.
 // Source: KafkaSignalChannel.
 func (c *Channels) consumeTopic(ctx context.Context, t config.SignalTopic, from int64) {
-	f := &topicChannel{topic: t, next: from, send: c.Inbox.Put, healthLogger: healthLogger{log: c.Logger.With(zap.String("topic", t.Name))}}
+	f := &topicChannel{topic: t, next: from, send: c.Inbox.Put, healthLogger: newHealthLogger(ctx, c.Logger.With(zap.String("topic", t.Name)))}
 	r, err := c.OpenTopic(t, c.Logger)
 	if err != nil { // unexpected, because the configuration was validated
 		f.reportHealth(err)

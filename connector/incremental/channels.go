@@ -3,6 +3,8 @@ package incremental
 import (
 	"cmp"
 	"context"
+	"errors"
+	"io/fs"
 
 	"github.com/google/uuid"
 	"go.uber.org/zap"
@@ -11,6 +13,7 @@ import (
 	"cdcd/connector/signal"
 	"cdcd/event"
 	"cdcd/internal/base/panics"
+	"cdcd/internal/problem/stall"
 	"cdcd/retry"
 	"cdcd/sink/kafka"
 )
@@ -38,7 +41,7 @@ func (c *Channels) Start(ctx context.Context, initial *event.Signals) (end func(
 	c.Inbox.open.Store(true)
 	var channels []func(context.Context)
 	if path := c.Config.File; path != "" {
-		f := &fileChannel{path: path, send: c.Inbox.Send, healthLogger: healthLogger{log: c.Logger.With(zap.String("file", path))}}
+		f := &fileChannel{path: path, send: c.Inbox.Send, healthLogger: newHealthLogger(ctx, c.Logger.With(zap.String("file", path)))}
 		channels = append(channels, func(ctx context.Context) { c.pollLoop(ctx, f.poll) })
 	}
 	if t := c.Config.Kafka; t.Name != "" && c.OpenTopic != nil {
@@ -72,11 +75,21 @@ func withID(s signal.Signal, origin string) signal.Signal {
 // healthLogger logs a channel's error once, and logs when the channel recovers.
 type healthLogger struct {
 	log       *zap.Logger
+	task      *stall.Task
 	lastError string
+}
+
+func newHealthLogger(ctx context.Context, log *zap.Logger) healthLogger {
+	return healthLogger{log: log, task: stall.New(ctx, stall.Signals, "")}
 }
 
 // reportHealth records the result of a poll. A nil err means that the channel is healthy.
 func (h *healthLogger) reportHealth(err error) {
+	if errors.Is(err, kafka.ErrMissingTopic) || errors.Is(err, fs.ErrNotExist) { // the first signal may create it
+		h.task.Done()
+	} else {
+		h.task.Report(err)
+	}
 	text := ""
 	if err != nil {
 		text = err.Error()

@@ -12,8 +12,10 @@ import (
 	"cdcd/event"
 	"cdcd/internal/base/largebuf"
 	"cdcd/internal/base/panics"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 	"cdcd/snapshot"
+	"cdcd/source"
 )
 
 // Differences from Debezium:
@@ -49,6 +51,7 @@ type chunkResult struct {
 	visible func(txnKeys) (bool, error)
 	high    event.Position // upper bound on the binlog position that the query saw
 	err     error
+	cause   error // the reason for errRetryChunk
 }
 
 const (
@@ -124,7 +127,8 @@ func (e *Stream) startChunk(ctx context.Context, t *event.Incremental) bool {
 	}
 	outputs, err := e.cfg.Outputs.Requested(t.Backfills())(version)
 	if err != nil {
-		return true // the table waits until the stream reaches a definition that fits its contracts
+		e.chunkTask(t).Report(errAwaitsDefinition)
+		return true
 	}
 	inc = inc.WithFlavor(e.cursor.filePos.Flavor).WithOutputs(outputs)
 	e.inbox.Marks.CountRead(t.ID)
@@ -140,11 +144,22 @@ func (e *Stream) startChunk(ctx context.Context, t *event.Incremental) bool {
 		increment: inc, table: version, after: t.After, max: t.Max, filtered: t.Filter != "", rows: rows, watermark: c.watermark,
 		position: e.cursor.lastCommit.Position, filePos: e.cursor.filePos, sameTable: e.cfg.Same, totals: e.cfg.Totals,
 	}
+	task := e.chunkTask(t)
+	task.Wait(source.ErrNoResponse)
 	e.reading.Go(func() {
 		defer panics.Recover(ctx, nil)
 		r := e.reader.readChunk(ctx, job)
 		e.cfg.Throttle.Settle(grant, r.usage())
-		e.postTask(ctx, func() { c.result, e.lastChunks[t.ID] = &r, r.usage() })
+		e.postTask(ctx, func() {
+			c.result, e.lastChunks[t.ID] = &r, r.usage()
+			switch {
+			case ctx.Err() != nil: // the chunk was discarded
+			case r.cause != nil:
+				task.Report(r.cause)
+			default:
+				task.Advance(errAwaitsStream)
+			}
+		})
 	})
 	return true
 }
@@ -223,6 +238,7 @@ func (e *Stream) finishChunk(c *pendingChunk) {
 	if errors.Is(err, errRetryChunk) || outdated {
 		return // the chunk is read again with the current definition
 	}
+	e.chunkTask(c.table).Done()
 	var rows []*event.Rows
 	if err == nil {
 		rows, err = e.dropStreamedRows(c)
@@ -240,6 +256,7 @@ func (e *Stream) finishChunk(c *pendingChunk) {
 		return
 	}
 	delete(e.attempts, c.table.ID) // the next chunk starts with no failed attempts
+	e.cfg.Backfill.forget(c.table.ID)
 	e.emitChunk(c, rows)
 }
 
@@ -247,7 +264,12 @@ func (e *Stream) finishChunk(c *pendingChunk) {
 func (e *Stream) failTable(t *event.Incremental, err error) {
 	e.log.Error("incremental snapshot of a table failed", zap.Stringer("table", jobs.OfChunks(t)), zap.Error(err))
 	e.queue.RecordFailure(t.Signal, err.Error())
-	e.queue.Mark("an incremental snapshot failed", jobs.OfChunks(t))
+	e.reportError(problem.Locatef("incremental snapshot of %s: %w", t.ID, err))
+	cause := "an incremental snapshot failed"
+	if source.IsDenied(err) {
+		cause += ", because the account lacks a privilege"
+	}
+	e.queue.Mark(cause, jobs.OfChunks(t))
 	if e.queue.Retries(jobs.OfChunks(t)) {
 		e.cfg.Backfill.Fail(t.ID, err)
 	}

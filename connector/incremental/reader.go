@@ -13,6 +13,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
+	"cdcd/internal/base/mysqlpacket"
 	"cdcd/internal/position/errant"
 	"cdcd/internal/problem"
 	"cdcd/retry"
@@ -50,8 +51,9 @@ type pooledReader struct {
 	marks watermarks
 	log   *zap.Logger
 
-	mu   sync.Mutex // guards free
-	free []*source.Server
+	mu     sync.Mutex // guards the fields below
+	logged time.Time
+	free   []*source.Server
 }
 
 var _ chunkReader = (*pooledReader)(nil)
@@ -84,11 +86,25 @@ func (r *pooledReader) readChunk(ctx context.Context, j chunkJob) chunkResult {
 	if ctx.Err() != nil { // the session ends, and the next one reads the chunk
 		return chunkResult{err: errors.Join(errRetryChunk, err)}
 	}
-	if isPermanent(err) {
+	// A privilege that earlier chunks had was probably revoked by mistake.
+	if revoked := j.after != nil && source.IsDenied(err); !revoked && isPermanent(err) {
 		return chunkResult{err: err}
 	}
-	r.log.Warn("cannot read an incremental snapshot chunk; retrying", zap.Stringer("table", j.table.ID), zap.Error(err))
-	return chunkResult{err: errors.Join(errRetryChunk, retry.Sleep(ctx, chunkRetryDelay))}
+	if r.isLogDue() {
+		r.log.Warn("cannot read an incremental snapshot chunk; retrying", zap.Stringer("table", j.table.ID), zap.Error(err))
+	}
+	return chunkResult{err: errors.Join(errRetryChunk, retry.Sleep(ctx, chunkRetryDelay)), cause: err}
+}
+
+func (r *pooledReader) isLogDue() bool {
+	const logInterval = 10 * time.Second
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	due := time.Since(r.logged) >= logInterval
+	if due {
+		r.logged = time.Now()
+	}
+	return due
 }
 
 // isPermanent reports whether retrying the chunk cannot fix err.
@@ -97,8 +113,8 @@ func isPermanent(err error) bool {
 		errors.Is(err, source.ErrSlowFilter) {
 		return true
 	}
-	_, fromServer := errors.AsType[*mysql.MyError](err)
-	return fromServer && !source.IsTransient(err) && !source.HasCode(err, mysql.ER_LOCK_WAIT_TIMEOUT, mysql.ER_ACCESS_DENIED_ERROR)
+	mayPass := source.IsTransient(err) || problem.ClassOf(err) == problem.Login || mysqlpacket.IsDiskFull(err) || source.HasCode(err, mysql.ER_LOCK_WAIT_TIMEOUT)
+	return source.IsServerError(err) && !mayPass
 }
 
 // readOnce makes one attempt to read a chunk. A connection that failed is not reused.

@@ -20,6 +20,7 @@ import (
 	"cdcd/internal/base/throttle"
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/problem"
+	"cdcd/internal/problem/stall"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/snapshot"
@@ -80,11 +81,14 @@ type Stream struct {
 	moves    []contractMoves
 	attempts map[schema.ID]int // failed attempts at each table's current chunk
 
+	chunkTasks map[schema.ID]*stall.Task
+	newTask    func(stall.Activity, string) *stall.Task // the task ends with the stream
+
 	chunks        []*pendingChunk
 	reading       sync.WaitGroup // counts the running chunk queries
 	unpacked      []event.Item   // unprocessed items of the current event.Transaction
 	ready         []event.Item
-	stopReceiving func() // stops receiveRequests and watchThrottle
+	stopReceiving func() // stops the background goroutines
 
 	ended       func() error  // returns the cause if the stream has ended
 	patternTime time.Duration // the part of maxPatternTime that is spent
@@ -190,8 +194,11 @@ func newStream(ctx context.Context, stream Source, cfg options, in *Inbox, r chu
 			e.orders[t.ID] = cfg.Current(t.ID)
 		}
 	}
+	session := ctx
 	ctx, cancel := context.WithCancel(ctx)
-	stop := panics.Go(ctx, e.receiveRequests, e.watchThrottle)
+	e.chunkTasks = map[schema.ID]*stall.Task{}
+	e.newTask = func(a stall.Activity, subject string) *stall.Task { return stall.New(ctx, a, subject) }
+	stop := panics.Go(ctx, e.receiveRequests, e.watchThrottle, func(ctx context.Context) { e.watchBackfills(ctx, session) })
 	e.ended = func() error { return context.Cause(ctx) }
 	e.afterClose = func(f func()) func() bool { return context.AfterFunc(ctx, f) }
 	e.stopReceiving = func() { cancel(); stop() }
@@ -366,6 +373,7 @@ func (e *Stream) runBetweenTransactions(ctx context.Context) error {
 	e.discardReadsIfLost()
 	e.finishChunks()
 	e.scheduleBackfill()
+	e.endChunkTasks()
 	e.startChunks(ctx)
 	if e.settled == e.signals {
 		switch {

@@ -23,6 +23,7 @@ func groupedProperties() (all []grouping) { //nolint:funlen // the body is one d
 		{"Error Handling", "MEDIUM", `
 			errors.retry.timeout errors.retry.delay.max.ms errors.tolerance errors.log.enable
 			cdcd.dead.letter.topic cdcd.dead.letter.max.consecutive cdcd.repair.exclude.list cdcd.source.logs.cascades cdcd.helper.tables
+			cdcd.table.failure.handling.mode
 			cdcd.repair.mode cdcd.repair.max.deletes cdcd.repair.max.writes cdcd.repair.explained.deletes cdcd.verify.interval.ms
 			errors.log.include.messages`},
 		{"Contracts", "LOW", `

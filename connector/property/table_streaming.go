@@ -136,6 +136,8 @@ func repairRows() []Definition {
 			doc("[Verifies each topic](../guides/auto-repair.md#verify-on-a-schedule) once in this interval, from a second to a year; 0 disables the schedule."),
 		supported("cdcd.repair.exclude.list", Patterns, "").since(4).
 			doc("Tables whose topics are meant to keep removed rows. Rows that DDL or a cascade removes set no [mark](../guides/marks.md). A repair corrects their values, but deletes their keys only with `cdcd verify --repair --delete-extra`, or if you name the table without `--marked` or `--unverified`."),
+		supported("cdcd.table.failure.handling.mode", Choice, "fail").withChoices("fail", "mark").since(5).
+			doc("For a table that cannot be published because its topic or field names collide, or because it has no key for a compacted topic: `fail` stops the connector, and `mark` [withholds and marks](../guides/init.md#tables-that-cannot-be-published) only that table. With `cdcd.topic.compaction`, `mark` also withholds a new table until it has a key or a blocking snapshot. Outboxes and tables with contracts always fail."),
 		supported("cdcd.helper.tables", Choice, "auto").withChoices("auto", "exclude").since(5).
 			doc("The copies that [online schema changes](../guides/hiding.md#online-schema-changes) make of a table. `exclude` does not publish them. `auto` publishes them only if the original is published and the connector hides nothing. A literal name in `table.include.list` is always published."),
 		supported("cdcd.source.logs.cascades", Bool, "false").since(4).

@@ -20,5 +20,5 @@ func BlockingSnapshotCommand(connector string, collections ...string) string {
 
 func snapshotCommand(connector string, fields map[string]any) string {
 	data, _ := json.Marshal(fields) // cannot fail for strings
-	return "cdcd connectors signal " + message.ShellWord(connector) + " --type execute-snapshot --data " + message.ShellWord(string(data))
+	return message.Command("connectors signal", "--type execute-snapshot --data "+message.ShellWord(string(data)), connector)
 }

@@ -276,6 +276,20 @@ tests:
           - {labels: 'ALERTS{alertname="CdcdVerificationOverdue", job="eu", connector="shop", severity="warning", alertstate="firing"}', value: 1}
           - {labels: 'ALERTS{alertname="CdcdVerificationOverdue", job="eu", connector="crm", severity="warning", alertstate="firing"}', value: 1}
 
+  - name: an activity stalls
+    interval: 1m
+    input_series:
+      - {series: 'cdcd_activity_stalled_seconds{job="eu", instance="n1", connector="shop", activity="snapshot"}', values: _ 60 120 stale}
+      - {series: 'cdcd_connector_ready{job="eu", instance="n1", connector="shop"}', values: 1x3}
+      - {series: 'cdcd_activity_stalled_seconds{job="eu", instance="n1", connector="down", activity="archiver"}', values: _ 60 stale}
+      - {series: 'cdcd_connector_ready{job="eu", instance="n1", connector="down"}', values: 1 0 1 1}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CdcdActivityStalled", job="eu", connector="shop", activity="snapshot", severity="warning", alertstate="firing"}', value: 1}
+      - {expr: *firing, eval_time: 3m, exp_samples: []}
+
   - name: a purge approaches
     interval: 1m
     input_series:

@@ -74,27 +74,27 @@ func (m Mark) Refusal() string { return cmp.Or(m.Unverifiable, m.Obstacle.Reason
 
 // FixCommand returns the shell command that ends the mark, after any [Mark.Steps].
 func (m Mark) FixCommand(connector string) string {
-	name, table := message.ShellWord(connector), m.Output.Table.String()
+	table := m.Output.Table.String()
 	switch remedy := m.Remedy(); remedy {
 	case ByRepair, ByRebuild, ByRestart, ByVerification:
 		switch {
 		case m.Reason != Unverified:
-			return "cdcd verify " + name + " --marked --repair"
+			return message.Command("verify", "--marked --repair", connector)
 		case remedy == ByRepair: // the table's retained keys are deleted without --unverified
-			return "cdcd verify " + name + " " + message.ShellWord(table) + " --unverified --repair"
+			return message.Command("verify", "--unverified --repair", connector, table)
 		}
-		return "cdcd verify " + name + " " + message.ShellWord(table)
+		return message.Command("verify", "", connector, table)
 	case ByDeletes:
-		return "cdcd verify " + name + " " + message.ShellWord(table) + " --marked --repair --delete-extra"
+		return message.Command("verify", "--marked --repair --delete-extra", connector, table)
 	case BySnapshot:
 		return m.snapshotCommand(connector)
 	case ByDismissal:
 	}
-	command := "cdcd marks dismiss " + name + " --table " + message.ShellWord(table)
+	flags := "--table " + message.ShellWord(table)
 	if m.Output.Contract != "" {
-		command += " --contract " + message.ShellWord(m.Output.Contract)
+		flags += " --contract " + message.ShellWord(m.Output.Contract)
 	}
-	return command + " --reason " + string(m.Reason)
+	return message.Command("marks dismiss", flags+" --reason "+string(m.Reason), connector)
 }
 
 // Step is something that an operator must do before a mark's command.
@@ -105,7 +105,7 @@ type Step struct {
 
 // Steps returns the steps that precede [Mark.FixCommand].
 func (m Mark) Steps(connector string) []Step {
-	control := func(verb string) string { return "cdcd connectors " + verb + " " + message.ShellWord(connector) }
+	control := func(verb string) string { return message.Command("connectors "+verb, "", connector) }
 	switch m.Remedy() {
 	case ByRestart:
 		return []Step{{"Restart the connector, so that it reads the definition", control("restart")}}

@@ -39,10 +39,27 @@ type Watch interface { //nolint:interfacebloat // one method for each step of a 
 	Start(topics []string)
 	// FilterEmpty returns the topics that do not exist, or have no records.
 	FilterEmpty(ctx context.Context, topics []string) (map[string]bool, error)
+	// Admit reports whether a topic would reject the records of a table. Calls are not concurrent.
+	Admit(ctx context.Context, r TopicRequest) (Rejection, error)
 	// ProducerID returns the ID in the records that the sink currently writes.
 	ProducerID() int64
 	// PendingEnds is a [PullEnds].
 	PendingEnds(maxBytes int) (ends map[string]string, onStored func())
+}
+
+// TopicRequest describes the records for which [Watch.Admit] is called.
+type TopicRequest struct {
+	Topic   string
+	Keyless bool
+	// InSnapshot lets keyless records have a new topic without compaction. Admit then creates it.
+	InSnapshot bool
+}
+
+// Rejection is the reason why a topic cannot receive records. It is zero if there is none.
+type Rejection struct {
+	CollidesWith string // the existing topic whose name Kafka treats as equal
+	Compacted    bool   // the records have no key
+	AwaitsKey    bool   // the topic does not exist yet, and a key would make it a compacted one
 }
 
 // PullEnds returns entries for [Update.Ends] that raft lacks. Only the last one may exceed maxBytes.

@@ -40,28 +40,38 @@ const (
 )
 
 // ResetOffsets returns the command that changes a connector's position.
-func ResetOffsets(to string) Command { return Command{resetOffsets, " --to " + message.ShellWord(to)} }
+func ResetOffsets(to string) Command { return Command{resetOffsets, "--to " + message.ShellWord(to)} }
 
 // ResetToPosition is like [ResetOffsets], for a GTID set or FILE:OFFSET.
 func ResetToPosition(position string) Command {
-	return Command{resetOffsets, " --to " + message.ShellQuote(position)}
+	return Command{resetOffsets, "--to " + message.ShellQuote(position)}
 }
 
 // SetSchema returns the command that supplies a table's definition from a transaction onward.
 func SetSchema(table, transaction string) Command {
-	return Command{setSchema, " --table " + message.ShellWord(table) + " --from " + message.ShellWord(transaction) + " --file definition.sql"}
+	return Command{setSchema, "--table " + message.ShellWord(table) + " --from " + message.ShellWord(transaction) + " --file definition.sql"}
 }
 
 // Repair returns the command that repairs a connector's topics. The topics must have a mark until then,
 // so it follows a command that sets one, or belongs to a kind whose Loss does.
-func Repair() Command { return Command{verify, " --repair"} }
+func Repair() Command { return Command{verify, "--repair --restart"} }
+
+// Resume returns the command that starts a failed connector.
+func Resume() Command { return Command{name: "connectors resume"} }
+
+// Restart returns the command that restarts a connector and its archiver.
+func Restart() Command { return Command{name: "connectors restart"} }
 
 // VerifyArchive returns the command that checks a connector's binlog archive.
 func VerifyArchive() Command { return Command{name: "archive verify"} }
 
-// For returns the command line for a shell.
+// For returns the command line for a shell. It includes the stop that the command requires.
 func (c Command) For(connector string) string {
-	return "cdcd " + c.name + " " + message.ShellWord(connector) + c.flags
+	line := message.Command(c.name, c.flags, connector)
+	if c.needsStop() {
+		return message.Command("connectors stop", "", connector) + " && " + line + " && " + Resume().For(connector)
+	}
+	return line
 }
 
 // needsStop is true even for a connector that has failed.
@@ -90,12 +100,10 @@ func Explain(err error, connector string) error {
 		return err
 	}
 	var text strings.Builder
-	var commands []Command
 	for _, a := range advice {
 		text.WriteString(a.render(connector))
-		commands = append(commands, a.commands...)
 	}
-	return &explainedError{err, text.String() + describeOrder(commands, connector)}
+	return &explainedError{err, text.String()}
 }
 
 // WithoutAdvice returns err for a caller that makes its advice obsolete.
@@ -132,17 +140,4 @@ func listAdvice(list []Advice, err error) []Advice {
 		return list
 	}
 	return append(list, k.Advice)
-}
-
-// describeOrder returns the sentence that adds the stop which some commands require, or "".
-func describeOrder(commands []Command, connector string) string {
-	i := slices.IndexFunc(commands, Command.needsStop)
-	if i < 0 {
-		return ""
-	}
-	order := fmt.Sprintf(". The full order is: cdcd connectors stop %s, the %s, cdcd connectors resume %[1]s", message.ShellWord(connector), commands[i].name)
-	if slices.ContainsFunc(commands[i:], func(c Command) bool { return c.name == verify }) {
-		order += ", the repair"
-	}
-	return order
 }

@@ -69,6 +69,9 @@ func Errorf(code Code, format string, args ...any) error {
 // short display moves that context behind the cause.
 func Locatef(format string, args ...any) error { return Kind{Locates: true}.Errorf(format, args...) }
 
+// WithoutLocation returns the message of err without the context of [Locatef], for a caller that shows it elsewhere.
+func WithoutLocation(err error) error { return errors.New(err.Error()[measureContext(err):]) }
+
 // Quote returns an error with the message, code and advice of err, but without its causes. Use it if err only
 // explains another error, and must not influence a retry, a mark or errors.Is.
 func Quote(err error) error { return quotedError{err} }

@@ -15,6 +15,9 @@ type Kind struct {
 	// OtherServer means that another server of a list may be able to continue the stream.
 	OtherServer bool
 
+	// Naming means that a name of one table or of its columns is the cause, so the other tables are unaffected.
+	Naming bool
+
 	Advice Advice
 	// Procedure means that the message links to a procedure, which the catalogue's remedy could contradict.
 	Procedure bool

@@ -25,7 +25,7 @@ func Of(err error) (k Kind) {
 			k.Retry, k.Class, k.Link = next.Retry, next.Class, cmp.Or(next.Link, next.Class.link())
 		}
 		named, k.Subject, k.Loss = cmp.Or(named, next.Link), cmp.Or(k.Subject, next.Subject), max(k.Loss, next.Loss)
-		k.OtherServer, k.Procedure = k.OtherServer || next.OtherServer, k.Procedure || next.Procedure
+		k.OtherServer, k.Procedure, k.Naming = k.OtherServer || next.OtherServer, k.Procedure || next.Procedure, k.Naming || next.Naming
 	}
 	if k.Retry == 0 && err != nil {
 		library := OfLibrary(err)

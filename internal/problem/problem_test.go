@@ -75,18 +75,17 @@ func TestExplain(t *testing.T) {
 			t.Errorf("got  %s\nwant %s", explained, want)
 		}
 	}
-	const order = ". The full order is: cdcd connectors stop 'my shop', the offsets reset, cdcd connectors resume 'my shop', the repair"
-	const startOver = "; start over with cdcd offsets reset 'my shop' --to now, then run cdcd verify 'my shop' --repair"
+	const stop, resume = "cdcd connectors stop 'my shop' && ", " && cdcd connectors resume 'my shop'"
+	const startOver = "; start over with " + stop + "cdcd offsets reset 'my shop' --to now" + resume + ", then run cdcd verify 'my shop' --repair --restart"
 	lost := Kind{Advice: StartOver("")}.New("lost")
 	f(io.EOF, "EOF")
 	f(errors.New("table NAME: cdcd verify NAME %s"), "table NAME: cdcd verify NAME %s")
-	f(fmt.Errorf("%w at 4", lost), "lost at 4"+startOver+order)
-	f(fmt.Errorf("a: %w. b: %w", Quote(lost), Quote(lost)), "a: lost. b: lost"+startOver+order)
-	f(Kind{Advice: Advise("Or run %s", VerifyArchive())}.Wrap(lost), "lost"+startOver+". Or run cdcd archive verify 'my shop'"+order)
-	f(Kind{Advice: Advise("run %s", Repair())}.Wrap(WithoutAdvice(lost)), "lost; run cdcd verify 'my shop' --repair")
+	f(fmt.Errorf("%w at 4", lost), "lost at 4"+startOver)
+	f(fmt.Errorf("a: %w. b: %w", Quote(lost), Quote(lost)), "a: lost. b: lost"+startOver)
+	f(Kind{Advice: Advise("Or run %s", VerifyArchive())}.Wrap(lost), "lost"+startOver+". Or run cdcd archive verify 'my shop'")
+	f(Kind{Advice: Advise("run %s", Repair())}.Wrap(WithoutAdvice(lost)), "lost; run cdcd verify 'my shop' --repair --restart")
 	f(Kind{Advice: Advise("run %s", SetSchema("d.100%", "a b:4"))}.New("unknown"),
-		"unknown; run cdcd schema set 'my shop' --table 'd.100%' --from 'a b:4' --file definition.sql"+
-			". The full order is: cdcd connectors stop 'my shop', the schema set, cdcd connectors resume 'my shop'")
+		"unknown; run "+stop+"cdcd schema set 'my shop' --table 'd.100%' --from 'a b:4' --file definition.sql"+resume)
 	if err := Explain(nil, "shop"); err != nil {
 		t.Errorf("nil: got %v", err)
 	}

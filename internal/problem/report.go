@@ -28,7 +28,7 @@ func ReportOf(err error) Report {
 		r.Subject = k.Subject
 	}
 	for _, k := range kindsOf(err) {
-		r.Resumes = r.Resumes || slices.ContainsFunc(k.Advice.commands, Command.needsStop)
+		r.Resumes = r.Resumes || slices.ContainsFunc(k.Advice.commands, func(c Command) bool { return c.needsStop() || c == Resume() })
 	}
 	return r
 }

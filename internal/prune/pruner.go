@@ -19,6 +19,7 @@ import (
 	"cdcd/internal/mark/note"
 	"cdcd/internal/position"
 	"cdcd/internal/problem"
+	"cdcd/internal/problem/stall"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/source"
@@ -27,6 +28,8 @@ import (
 const (
 	firstDelay = time.Second
 	interval   = time.Hour
+	// maxOutage is how long pruning waits for a listed server. A later rewind on it may then be refused.
+	maxOutage = time.Hour
 )
 
 // Pruner prunes the history of a running connector.
@@ -45,14 +48,25 @@ type Pruner struct {
 	LoadConfig func() (config.Config, error)
 	// ReplaceCopy replaces the entries up to a version in the state topic.
 	ReplaceCopy func(ctx context.Context, upTo schema.Version, tables []*schema.Table) error
+
+	task        *stall.Task
+	unreachable map[source.Endpoint]time.Time // since when each listed server has failed
 }
 
-// Run prunes soon after the start and then every hour, until ctx ends.
+// Run prunes soon after the start and then every hour, until ctx ends. It retries a failure sooner.
 func (p *Pruner) Run(ctx context.Context) {
-	for delay := firstDelay; retry.Sleep(ctx, delay) == nil; delay = interval {
-		if err := p.runOnce(ctx); err != nil && ctx.Err() == nil {
-			p.Logger.Warn("cannot prune the schema history; retrying in an hour", zap.Error(err))
+	p.task = stall.New(ctx, stall.Pruning, "")
+	backoff, failures := retry.Backoff{Min: 10 * time.Second, Max: 10 * time.Minute}, 0
+	for delay := firstDelay; retry.Sleep(ctx, delay) == nil; {
+		err := p.runOnce(ctx)
+		p.task.Report(err)
+		if err == nil || ctx.Err() != nil {
+			failures, delay = 0, interval
+			continue
 		}
+		failures++
+		delay = backoff.Delay(failures)
+		p.Logger.Warn("cannot prune the schema history; retrying", zap.Error(err))
 	}
 }
 
@@ -135,19 +149,41 @@ func (p *Pruner) listRetained(ctx context.Context) (spans []span, _ error) {
 	if err != nil {
 		return nil, err
 	}
-	servers := cmp.Or(cfg.Servers, &source.ServerList{Endpoints: []source.Endpoint{{Host: cfg.Host, Port: cfg.Port}}})
-	for _, e := range servers.Endpoints {
-		s, err := inspectBinlog(ctx, cfg.Source().At(e), cfg.Flavor)
-		if err != nil {
-			return nil, fmt.Errorf("inspect the binlog of %s: %w", e, err)
-		}
-		spans = append(spans, s)
+	p.task.Wait(source.ErrNoResponse)
+	if spans, err = p.listBinlogs(ctx, cfg); err != nil {
+		return nil, err
 	}
+	p.task.Wait(errNoProgress)
 	if cfg.Archive == nil {
 		return spans, nil
 	}
 	archived, err := listArchived(ctx, p.DataDir, *cfg.Archive)
 	return append(spans, archived...), err
+}
+
+var errNoProgress = problem.New("history.prune", "it waits for the archive's store, the cluster or the state topic")
+
+// listBinlogs omits the servers that have failed for maxOutage, provided that another one responds.
+func (p *Pruner) listBinlogs(ctx context.Context, cfg config.Config) (spans []span, _ error) {
+	servers := cmp.Or(cfg.Servers, &source.ServerList{Endpoints: []source.Endpoint{{Host: cfg.Host, Port: cfg.Port}}})
+	var recent, last error
+	unreachable := map[source.Endpoint]time.Time{}
+	for _, e := range servers.Endpoints {
+		s, err := inspectBinlog(ctx, cfg.Source().At(e), cfg.Flavor)
+		if err == nil {
+			spans = append(spans, s)
+			continue
+		}
+		last, unreachable[e] = fmt.Errorf("inspect the binlog of %s: %w", e, err), cmp.Or(p.unreachable[e], time.Now())
+		if time.Since(unreachable[e]) < maxOutage {
+			recent = last
+		}
+	}
+	p.unreachable = unreachable
+	if len(spans) == 0 {
+		return nil, last
+	}
+	return spans, recent
 }
 
 func inspectBinlog(ctx context.Context, login source.Config, flavor event.Flavor) (span, error) {

@@ -3,17 +3,22 @@ package prune
 import (
 	"context"
 	"io"
+	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/archive"
 	"cdcd/internal/mark"
+	"cdcd/internal/test/env/mysqlsim"
 	"cdcd/schema"
+	"cdcd/source"
 )
 
 type durableMarks struct{ mark.Store }
@@ -75,4 +80,33 @@ func TestListArchived_UnreadableIsNotExpired(t *testing.T) {
 	f("", store, archive.ErrUnknownKey.Error())
 	f("", t.TempDir(), "no readable range")
 	f(dataDir, t.TempDir(), "earlier store")
+}
+
+func TestListBinlogs_IgnoresLongOutage(t *testing.T) {
+	up, down := listen(t), listen(t)
+	t.Cleanup(mysqlsim.Start(up, mysqlsim.Options{Flavor: event.MySQL, GTIDs: true}).Close)
+	down.Close()
+	f := func(outage time.Duration, wantErr bool, listeners ...net.Listener) {
+		t.Helper()
+		cfg := config.Config{Flavor: event.MySQL, User: "root", ConnectTimeout: time.Minute, QueryTimeout: time.Minute, Servers: &source.ServerList{}}
+		for _, l := range listeners {
+			cfg.Servers.Endpoints = append(cfg.Servers.Endpoints, source.Endpoint{Host: "127.0.0.1", Port: netip.MustParseAddrPort(l.Addr().String()).Port()})
+		}
+		p := Pruner{unreachable: map[source.Endpoint]time.Time{cfg.Servers.Endpoints[0]: time.Now().Add(-outage)}}
+		if spans, err := p.listBinlogs(t.Context(), cfg); (err != nil) != wantErr || len(spans) != len(listeners)-1 {
+			t.Errorf("after %s: got %v, %v", outage, spans, err)
+		}
+	}
+	f(maxOutage/2, true, down, up)
+	f(maxOutage, false, down, up)
+	f(maxOutage, true, down)
+}
+
+func listen(t *testing.T) net.Listener {
+	t.Helper()
+	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l
 }

@@ -165,6 +165,7 @@ func (p *plan) chooseRecovery() []setting {
 		{"cdcd.repair.mode", "auto", "Topics are repaired after DDL or a cascade changes rows. Large deletes need approval."},
 		{"cdcd.repair.explained.deletes", "allow", "After TRUNCATE, a repair deletes the topic's keys without approval."},
 		{"cdcd.dead.letter.topic", p.prefix() + "." + p.name + "-dead-letters", "An oversized row is reported here and in the status, and does not stop the connector."},
+		{"cdcd.table.failure.handling.mode", "mark", "A table that lacks a key or has an unusable name is marked, and does not stop the others."},
 		{"cdcd.helper.tables", "exclude", "The copies that gh-ost and pt-online-schema-change make of a table are not published."},
 		{"cdcd.transaction.oversize", "split", "A huge transaction is published in parts, and does not stop the connector."},
 	}...)

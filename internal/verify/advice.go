@@ -2,6 +2,7 @@ package verify
 
 import (
 	"slices"
+	"strings"
 
 	"cdcd/internal/base/message"
 	"cdcd/internal/mark"
@@ -17,17 +18,19 @@ const (
 // runFlags holds the flags of a run that its advice must not repeat.
 type runFlags struct {
 	marked, unverified, repair bool
-	command                    string // set if the reader has not run the command
-	named                      string // the command with the table's name
-	suggested                  string // the command for a reader who has run none
+
+	// These fields hold the arguments of cdcd verify.
+	command   []string // set if the reader has not run the command
+	named     []string // with the table's name
+	suggested []string // for a reader who has run none
 }
 
 // forStatus returns the flags for a reader of the stored result.
 func (f runFlags) forStatus() runFlags { return runFlags{command: f.suggested, named: f.named} }
 
 func (v *verifier) newRunFlags(output *compare.Output, result *Result) runFlags {
-	all := "cdcd verify " + message.ShellWord(v.Config.Name)
-	f := runFlags{named: all + " " + message.ShellWord(result.Table)}
+	all := []string{v.Config.Name}
+	f := runFlags{named: []string{v.Config.Name, result.Table}}
 	f.suggested = f.named
 	if output.RepairExcluded {
 		f.suggested = all // the suggested repair would delete the retained keys if it named the table
@@ -54,9 +57,9 @@ func (f runFlags) adviseRun(marked bool) string {
 	}
 	switch {
 	case marked && f.unverified: // the two flags exclude each other
-		return "run " + f.named + " --marked --repair"
-	case f.command != "":
-		return "run " + f.command + missing
+		return "run " + message.Command("verify", "--marked --repair", f.named...)
+	case f.command != nil:
+		return "run " + message.Command("verify", strings.TrimSpace(missing), f.command...)
 	case missing == "":
 		return "run the command again"
 	}
@@ -71,15 +74,15 @@ func (r *Result) advise(reason string, remedy decide.Remedy, flags runFlags) str
 	case decide.RepairAll:
 		return reason + "; " + flags.adviseRun(true) + " to publish them, or dismiss the mark"
 	case decide.DeleteExtra:
-		return reason + "; to delete all keys without a row, run " + flags.named + " --marked --repair --delete-extra"
+		return reason + "; to delete all keys without a row, run " + message.Command("verify", "--marked --repair --delete-extra", flags.named...)
 	case decide.Rebuild:
 		if r.situation.Topic.Irreplaceable {
 			return reason + "; move the consumers to a new topic, or dismiss the mark"
 		}
 		return reason + "; rebuild the topic (see docs/guides/marks.md), or dismiss the mark"
 	case decide.Inspect:
-		if flags.command != "" {
-			return reason + "; to list the keys, run " + flags.command
+		if flags.command != nil {
+			return reason + "; to list the keys, run " + message.Command("verify", "", flags.command...)
 		}
 	case decide.OtherMeans, decide.Clear:
 	}

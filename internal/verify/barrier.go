@@ -9,6 +9,7 @@ import (
 
 	"cdcd/internal/base/deadline"
 	"cdcd/internal/problem"
+	"cdcd/internal/problem/stall"
 	"cdcd/internal/verify/repair"
 	"cdcd/offsets"
 	"cdcd/retry"
@@ -56,15 +57,26 @@ func (v *verifier) awaitConnector(ctx context.Context, request repair.BarrierReq
 	})
 }
 
+var errAwaitsConnector = problem.New("verify.overdue", "it waits until the connector has caught up with the database")
+
 // retryRequest retries a request to the daemon, so that a run survives a restart, a pause or a
 // new owner of the connector.
 func (v *verifier) retryRequest(ctx context.Context, request func(context.Context) error) error {
 	limited, cancel := context.WithTimeout(ctx, v.Timeout)
 	defer cancel()
+	task := stall.NewStep(ctx)
+	defer task.Done()
+	task.Wait(errAwaitsConnector)
 	cause := errors.New("it has not responded")
 	backoff := retry.Backoff{Min: 20 * time.Millisecond, Max: time.Second}
 	err := backoff.Do(limited, func() (bool, error) {
 		err := request(limited)
+		switch {
+		case problem.Of(err).Code != "":
+			task.Report(err)
+		case problem.Of(cause).Code != "": // that failure has ended
+			task.Advance(errAwaitsConnector)
+		}
 		if deadline.Err(limited) == nil {
 			cause = err
 		}

@@ -32,10 +32,10 @@ func TestClears_KeepsMarksThatItDidNotCover(t *testing.T) {
 }
 
 func TestExplainKept_AdvisesOnlyMissingFlags(t *testing.T) {
-	for given, want := range map[runFlags]string{
+	for given, want := range map[*runFlags]string{
 		{}: "with --marked --repair to", {marked: true}: "with --repair to", {repair: true}: "with --marked to", {marked: true, repair: true}: "again to",
 	} {
-		r := Result{flags: given, situation: decide.Situation{Found: decide.Counts{decide.Omitted: 1}}}
+		r := Result{flags: *given, situation: decide.Situation{Found: decide.Counts{decide.Omitted: 1}}}
 		if got := r.explainKept(mark.Mark{Key: mark.Key{Reason: mark.Target}}, r.flags); !strings.Contains(got, "run the command "+want) {
 			t.Errorf("%+v: got %q, want %q", given, got, want)
 		}
@@ -46,7 +46,7 @@ func TestExplainKept_MarkDuringRunWithUnverified(t *testing.T) {
 	const want = "; run cdcd verify c db.t --marked --repair"
 	m := mark.Mark{Key: mark.Key{Reason: mark.Values}, Serial: 1}
 	for verdict, found := range map[repair.Verdict]decide.Counts{repair.Equal: {}, repair.Unknown: {decide.Incomparable: 1}} {
-		r := Result{flags: runFlags{unverified: true, named: "cdcd verify c db.t"}, situation: decide.Situation{Found: found}}
+		r := Result{flags: runFlags{unverified: true, named: []string{"c", "db.t"}}, situation: decide.Situation{Found: found}}
 		if got := r.explainKept(m, r.flags); !strings.HasSuffix(got, want) {
 			t.Errorf("%s: got %q, want the suffix %q", verdict, got, want)
 		}

@@ -68,7 +68,7 @@ func Run(ctx context.Context, options Options) (*Report, error) {
 	v.Timeout = cmp.Or(v.Timeout, defaultTimeout)
 	// This request is not retried, so a paused or failed connector is reported immediately.
 	if _, err := v.Daemon.Barrier(ctx, repair.BarrierRequest{}); errors.Is(err, incremental.ErrNotStreaming) {
-		return &v.report, fmt.Errorf("%w; cdcd status %s shows why", err, message.ShellWord(v.Config.Name))
+		return &v.report, fmt.Errorf("%w; %s shows why", err, message.Command("status", "", v.Config.Name))
 	} else if err != nil {
 		return &v.report, err
 	}

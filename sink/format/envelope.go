@@ -152,7 +152,7 @@ type fieldNames map[string]string
 // field name.
 func (n fieldNames) add(field, column string) error {
 	if other, ok := n[field]; ok {
-		return problem.Errorf("format.field-name", "columns %s and %s have the same field name %s; set field.name.adjustment.mode=avro_unicode, or exclude one of them", other, column, field)
+		return problem.Kind{Code: "format.field-name", Naming: true}.Errorf("columns %s and %s have the same field name %s; set field.name.adjustment.mode=avro_unicode, or exclude one of them", other, column, field)
 	}
 	n[field] = column
 	return nil

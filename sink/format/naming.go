@@ -42,7 +42,7 @@ func (c *Config) tableTopic(id schema.ID) (string, error) {
 	if c.Naming.Distinct {
 		id = schema.ID{Database: escapeName(id.Database), Name: escapeName(id.Name)}
 		if len(c.rawTopic(id)) > maxTopicLength {
-			return "", fmt.Errorf("with cdcd.topic.escape.names, the topic's name exceeds %d characters; rename or exclude the table", maxTopicLength)
+			return "", problem.Kind{Naming: true}.Errorf("with cdcd.topic.escape.names, the topic's name exceeds %d characters; rename or exclude the table", maxTopicLength)
 		}
 	}
 	name := c.Naming.sanitiseTopic(c.rawTopic(id))

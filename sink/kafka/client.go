@@ -22,6 +22,7 @@ import (
 // carries one request at a time, unless a lane borrows it.
 type client struct {
 	transport   *kafkago.Transport
+	sasl        SASL
 	brokers     []string                 // the configured addresses
 	bootstrap   atomic.Pointer[net.Addr] // the configured and the discovered addresses
 	seen        *Brokers
@@ -68,6 +69,9 @@ func newClient(c Config) (*client, error) {
 	if m, ok := mechanism.(gssapiMechanism); ok {
 		mechanism = gssapiMechanism{m.login, c.Logger}
 	}
+	if c.SASL.keeper != nil {
+		mechanism = currentMechanism{c.SASL}
+	}
 	cl := &client{
 		transport: &kafkago.Transport{
 			Dial:        c.newDialer(),
@@ -80,6 +84,7 @@ func newClient(c Config) (*client, error) {
 			ClientID:       c.ClientID,
 			SASL:           mechanism,
 		},
+		sasl:     c.SASL,
 		brokers:  c.Brokers,
 		seen:     c.Seen,
 		format:   kmsg.NewRequestFormatter(kmsg.FormatterClientID(c.ClientID)),
@@ -198,16 +203,19 @@ func isCertificateRejected(err error) bool {
 	return ok && alert.Op == "remote error" && strings.Contains(alert.Err.Error(), "certificate")
 }
 
-// roundTrip passes x to kafka-go, and retries if the connection's SASL session was about to
-// expire.
+// roundTrip passes x to kafka-go. It retries if the connection's SASL session was about to expire, and
+// once if the credentials were refused and have been replaced.
 func (c *client) roundTrip(ctx context.Context, x *exchange) error {
-	for {
+	for replaced := false; ; x.reset() {
 		x.done = make(chan struct{})
-		_, err := c.transport.RoundTrip(ctx, *c.bootstrap.Load(), x)
-		if !errors.Is(err, errExpired) {
+		used := c.sasl.current()
+		switch _, err := c.transport.RoundTrip(ctx, *c.bootstrap.Load(), x); {
+		case errors.Is(err, errExpired):
+		case c.sasl.replaceRefused(ctx, used, err) && !replaced:
+			replaced = true
+		default:
 			return err
 		}
-		x.reset()
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
+	"cdcd/internal/base/relogin"
 	"cdcd/internal/problem"
 	"cdcd/sink/login"
 )
@@ -155,6 +156,8 @@ type SASL struct {
 	OAuth     *login.OAuth   // used by OAUTHBEARER
 	AWS       *login.AWS     // used by AWS_MSK_IAM
 	GSSAPI    sasl.Mechanism // the Kerberos login, which [ParseProperties] creates
+
+	keeper *relogin.Keeper[SASL] // see WithReload
 }
 
 // NewMechanism returns the configured mechanism, or nil if SASL is disabled.

@@ -17,6 +17,7 @@ import (
 
 	"cdcd/internal/base/deadline"
 	"cdcd/internal/problem"
+	"cdcd/internal/problem/stall"
 	"cdcd/retry"
 )
 
@@ -224,6 +225,9 @@ func (c *Consumer) refreshLayout(ctx context.Context, topic string) (topicLayout
 func (c *Consumer) retryRequest(ctx context.Context, request func(context.Context) error) error {
 	limited, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
+	task := stall.NewStep(ctx)
+	defer task.Done()
+	task.Wait(errNoResponse)
 	var last error
 	for n := 1; limited.Err() == nil; n++ {
 		err := request(limited)
@@ -233,6 +237,7 @@ func (c *Consumer) retryRequest(ctx context.Context, request func(context.Contex
 		if last == nil || deadline.Err(limited) == nil {
 			last = err // prefer a real error to one caused by the timeout
 		}
+		task.Report(explainStall("records or metadata", last))
 		_ = retry.Sleep(limited, retryDelay(n))
 	}
 	if ctx.Err() != nil || last == nil {

@@ -31,7 +31,7 @@ type saslConn struct {
 // saslConn sees the plaintext.
 func (c Config) newDialer() func(ctx context.Context, network, address string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := c.DialBroker(ctx, network, address)
+		conn, err := c.dialUnlessDelayed(ctx, network, address)
 		if err != nil {
 			return nil, err
 		}

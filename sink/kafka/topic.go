@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
 
+	"cdcd/internal/base/topicname"
 	"cdcd/internal/problem"
 	"cdcd/retry"
 	"cdcd/sink/format"
@@ -241,6 +242,8 @@ func (k *Kafka) checkCreated(t *kmsg.CreateTopicsResponseTopic) error {
 	switch err := codeError(t.ErrorCode); {
 	case err == nil:
 		k.log.Info("topic created", zap.String("topic", t.Topic))
+	case errors.Is(err, kafkago.InvalidTopic) && topicname.Valid(t.Topic):
+		return problem.Errorf("kafka.name-collision", "%w%s: Kafka treats . and _ in topic names as equal; route the table with a RegexRouter, or rename it", err, messageSuffix(t.ErrorMessage))
 	case !errors.Is(err, kafkago.TopicAlreadyExists):
 		return fmt.Errorf("%w%s", annotateMissingACL(err, "Create", t.Topic), messageSuffix(t.ErrorMessage))
 	}

@@ -44,6 +44,9 @@ type watch struct {
 	// toComplete holds the hanging partitions for the committer's next empty transaction.
 	toComplete []*watchedPartition
 
+	names  topicNames  // used only by Admit
+	stalls watchStalls // used only by the goroutine of Start
+
 	writesManifests bool   // the cluster's level allows them
 	scratch         []byte // for writeManifest
 	// These offsets of the state topic await readManifests. After Resume, only the goroutine of Start uses them.
@@ -63,7 +66,8 @@ type watchedTopic struct {
 	writes  uint64 // counts the acknowledged batches
 	emptyAt int    // a new partition count at which the topic had no records, or 0
 
-	warned bool // this session has reported a shared partition
+	configured bool // Start has listed the topic
+	warned     bool // this session has reported a shared partition
 
 	missing     bool // at the last check
 	deniedSince time.Time

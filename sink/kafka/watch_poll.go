@@ -72,9 +72,10 @@ func (w *watch) Start(topics []string) {
 		w.checkInherited(ctx)
 		w.withLock(func() {
 			for _, name := range topics {
-				w.ensureTopic(name)
+				w.ensureTopic(name).configured = true
 			}
 		})
+		w.stalls = newWatchStalls(ctx)
 		for w.awaitRound(ctx) {
 			if w.checkTopics(ctx) && w.awaitRound(ctx) {
 				w.checkPartitions(ctx)
@@ -191,14 +192,18 @@ func (w *watch) checkTopics(ctx context.Context) bool {
 		}
 	})
 	if len(before) == 0 {
+		w.stalls.metadata.Done()
+		w.stalls.offsets.Done()
 		return false
 	}
+	w.stalls.metadata.Wait(errNoResponse)
 	resp, err := w.k.client.fetchMetadataWith(ctx, w.k.client.requestNext, slices.Sorted(maps.Keys(before)))
 	w.k.inspectGrown(ctx, resp)
 	w.k.mu.Lock()
 	defer w.k.mu.Unlock()
 	if err != nil {
 		w.active = true
+		w.stalls.metadata.Report(explainStall("metadata", err))
 		return false
 	}
 	found := damage{}
@@ -215,6 +220,7 @@ func (w *watch) checkTopics(ctx context.Context) bool {
 		}
 	}
 	w.report(found)
+	w.stalls.metadata.Report(w.findDenied())
 	return true
 }
 
@@ -232,7 +238,7 @@ func (w *watch) applyTopic(t *watchedTopic, origin topicOrigin, m *kmsg.Metadata
 	case err != nil && !t.stored:
 		w.dropUnused(t)
 	case errors.Is(err, kafkago.UnknownTopicOrPartition):
-		t.missing, cause = true, causeDeleted
+		t.missing, t.deniedSince, cause = true, time.Time{}, causeDeleted
 	case errors.Is(err, kafkago.TopicAuthorizationFailed):
 		if t.deniedSince.IsZero() {
 			t.deniedSince = time.Now()
@@ -287,6 +293,7 @@ func (t *watchedTopic) applyLeaders(m *kmsg.MetadataResponseTopic) {
 func (w *watch) checkStableOffsets(ctx context.Context) (blocked []*probe) {
 	probes := w.newProbes(func(*watchedPartition) bool { return true })
 	w.k.client.probeOffsets(ctx, probes, latest, committed)
+	w.stalls.offsets.Report(explainStall("offsets", findFailure(probes)))
 	w.applyProbes(probes, func(p *watchedPartition, r *probe) string {
 		p.stable = max(p.stable, r.offset)
 		switch e := p.checked; {

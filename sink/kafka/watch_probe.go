@@ -26,6 +26,8 @@ type probe struct {
 	gap               int64
 	search            commitSearch
 
+	requestErr error // why no broker has responded to ListOffsets
+
 	err     error
 	offset  int64                             // the result of ListOffsets
 	fetched *kmsg.FetchResponseTopicPartition // the result of Fetch
@@ -88,6 +90,9 @@ func (c *client) probeOffsets(ctx context.Context, probes []*probe, timestamp in
 			req.Topics = append(req.Topics, t)
 		}
 		resp, err := c.query(ctx, g.leader, req)
+		for _, r := range g.byName {
+			r.requestErr = err
+		}
 		if err != nil {
 			return
 		}

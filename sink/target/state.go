@@ -2,7 +2,7 @@ package target
 
 import (
 	"cdcd/event"
-	"cdcd/internal/problem"
+	"cdcd/internal/base/message"
 )
 
 // StateRecord stores a connector's source position. Each Kafka transaction writes one to the
@@ -43,5 +43,5 @@ func (p Peeked) Claim() Claim { return Claim{Last: p.Last, Foreign: p.Foreign} }
 
 // ResetCommand returns the command line that resets a connector's position.
 func ResetCommand(connector, to string) string {
-	return problem.ResetOffsets(to).For(connector)
+	return message.Command("offsets reset", "--to "+message.ShellWord(to), connector)
 }

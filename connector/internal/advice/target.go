@@ -29,6 +29,12 @@ func (f *CompatChecker) destinationTopic(t *schema.Table) (topic string, keyed b
 	return topic, f.records.Encoder.Keyed(t)
 }
 
+// IsKeyless reports whether the records of a table have no key after the transforms.
+func (f *CompatChecker) IsKeyless(t *schema.Table) bool {
+	topic, keyed := f.destinationTopic(t)
+	return topic != "" && !keyed
+}
+
 // TargetNeeds returns the topics and features that a connector with these tables requires of
 // Kafka.
 func TargetNeeds(ctx context.Context, cfg config.Config, tables []*schema.Table) (target.Needs, error) {

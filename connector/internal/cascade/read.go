@@ -12,6 +12,7 @@ import (
 	"cdcd/connector/internal/advice"
 	"cdcd/event"
 	"cdcd/internal/mark/note"
+	"cdcd/internal/problem/stall"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -104,8 +105,10 @@ func (w *Watch) finishReads() {
 
 // Run reads the requested keys and reports them, until ctx ends.
 func (w *Watch) Run(ctx context.Context) {
+	task := stall.New(ctx, stall.ForeignKeyCheck, "")
 	for delay := time.Duration(0); ; {
-		refused, err := w.readPending(ctx)
+		refused, err := w.readPending(ctx, task)
+		task.Report(err)
 		if ctx.Err() != nil {
 			return
 		}
@@ -174,11 +177,12 @@ func isInterrupted(err error) bool {
 }
 
 // readPending returns the error of a table that it gave up, and an error that needs a retry.
-func (w *Watch) readPending(ctx context.Context) (refused, err error) {
+func (w *Watch) readPending(ctx context.Context, task *stall.Task) (refused, err error) {
 	ids := w.beginRead()
 	if len(ids) == 0 {
 		return nil, nil
 	}
+	task.Wait(source.ErrNoResponse)
 	srv, err := source.Dial(ctx, w.cfg.Connector.Source())
 	if err != nil {
 		return nil, err

@@ -8,6 +8,7 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
+	"cdcd/internal/problem/stall"
 	"cdcd/retry"
 	"cdcd/schema"
 	"cdcd/source"
@@ -48,6 +49,7 @@ func (q *LabelQueue) Wrap(same func(*schema.Table, string) (bool, error)) func(*
 // Before MySQL 8.0, the check reads rows. It then runs only once, and only with a snapshot.
 func (c *Checker) WatchLabels(ctx context.Context, q *LabelQueue, release source.Release, report func(id schema.ID, columns []string)) {
 	done, fromRows := map[schema.ID]*schema.Table{}, !release.AtLeast(8, 0, 0)
+	task := stall.New(ctx, stall.LabelCheck, "")
 	for delay := time.Second; retry.Sleep(ctx, delay) == nil; delay = min(2*delay, time.Minute) {
 		var due []queuedTable
 		for id := range q.tables.Range {
@@ -56,7 +58,7 @@ func (c *Checker) WatchLabels(ctx context.Context, q *LabelQueue, release source
 				due = append(due, t)
 			}
 		}
-		unchecked := c.compareLabels(ctx, due, fromRows, func(t *schema.Table, columns []string) {
+		unchecked, err := c.compareLabels(ctx, due, fromRows, func(t *schema.Table, columns []string) {
 			if columns != nil || fromRows {
 				done[t.ID] = t
 			}
@@ -64,6 +66,7 @@ func (c *Checker) WatchLabels(ctx context.Context, q *LabelQueue, release source
 				report(t.ID, columns)
 			}
 		})
+		task.Report(err)
 		for _, t := range unchecked {
 			q.tables.LoadOrStore(t.ID, t)
 		}
@@ -71,14 +74,14 @@ func (c *Checker) WatchLabels(ctx context.Context, q *LabelQueue, release source
 }
 
 // compareLabels calls result with the differing columns of each table. It returns the tables that a
-// temporary error has left unchecked.
-func (c *Checker) compareLabels(ctx context.Context, tables []queuedTable, fromRows bool, result func(*schema.Table, []string)) (unchecked []queuedTable) {
+// temporary error has left unchecked, and that error.
+func (c *Checker) compareLabels(ctx context.Context, tables []queuedTable, fromRows bool, result func(*schema.Table, []string)) (unchecked []queuedTable, _ error) {
 	if len(tables) == 0 {
-		return nil
+		return nil, nil
 	}
 	srv, err := source.Dial(ctx, c.Source)
 	if err != nil {
-		return tables
+		return tables, err
 	}
 	defer func() { _ = srv.Quit() }()
 	for i, t := range tables {
@@ -93,7 +96,7 @@ func (c *Checker) compareLabels(ctx context.Context, tables []queuedTable, fromR
 		}
 		switch {
 		case ctx.Err() != nil, c.dropPermanent(err) != nil:
-			return tables[i:]
+			return tables[i:], err
 		case outdated, source.IsNoSuchTable(err):
 		case err != nil: // unread DDL may have dropped the column
 			c.Logger.Info("cannot compare the ENUM and SET labels with the server", zap.Stringer("table", t.ID), zap.Error(err))
@@ -101,5 +104,5 @@ func (c *Checker) compareLabels(ctx context.Context, tables []queuedTable, fromR
 			result(t.Table, columns)
 		}
 	}
-	return nil
+	return nil, nil
 }

@@ -42,6 +42,7 @@ type Config struct {
 	DeadLetters   *DeadLetters
 	Contracts     *Contracts
 	Marks         *mark.Recorder
+	Withholder    Withholder
 	Notify        func(context.Context, event.Notification) []EncodeFunc // sends a notification and returns its records
 	SchemaChanges func(*event.DDL) EncodeFunc                            // encodes a DDL statement; may return nil
 	SkipRows      func(*event.Rows, error) bool                          // decides whether to skip unreadable rows; called concurrently

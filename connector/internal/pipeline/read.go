@@ -292,15 +292,16 @@ func (p *pipeline) compilePlan(ctx context.Context, t *schema.Table, op event.Op
 		return plan, err
 	}
 	plan.contractOnly, plan.counters = !p.Contracts.hasChangeTopic(t.ID), &activity.Table{ID: t.ID}
-	if lazy, ok := p.Encoder.(lazyEncoder); ok && p.fullPlans == maxFullPlans {
-		plan.Plan, err = lazy.LazyPlan(t, op)
-	} else {
-		plan.Plan, err = p.Encoder.Plan(t)
+	plan.Plan, err = p.compileOrWithhold(ctx, t, func() (format.Plan, error) {
+		if lazy, ok := p.Encoder.(lazyEncoder); ok && p.fullPlans == maxFullPlans {
+			return lazy.LazyPlan(t, op)
+		}
 		p.fullPlans++
-	}
+		return p.Encoder.Plan(t)
+	})
 	if err == nil {
 		p.plans[t] = plan
-		if p.OnPlan != nil {
+		if _, withheld := plan.Plan.(withheldPlan); !withheld && p.OnPlan != nil {
 			p.OnPlan(t)
 		}
 	} else if _, ok := errors.AsType[*contract.Violation](err); ok {

@@ -124,11 +124,15 @@ func (p *pipeline) selectRepairRecords(ctx context.Context, r *Repair) {
 	b := &r.chunk.batch
 	encoded := b.Records
 	b.Records = nil
+	rejected := p.checkRepairTopic(ctx, r)
 	for n, k := range r.keys {
 		if _, skipped := slices.BinarySearch(r.Response.Retry, n); skipped {
 			continue
 		}
 		from := len(b.Records)
+		if k.to > k.from {
+			k.err = cmp.Or(k.err, rejected)
+		}
 		if k.err == nil {
 			b.Records = append(b.Records, encoded[k.from:k.to]...)
 			p.revisions.identifyRepair(b, from)

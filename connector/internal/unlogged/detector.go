@@ -319,7 +319,9 @@ func (s *statement) compareOutput(a *alteration, o mark.Output) ([]string, mark.
 	key, reencoded := s.cfg.Records.CompareKeys(a.before, a.after)
 	columns, keyChanged := a.compareColumns(key, s.noteFormerColumns(o.Table, a), func(column string) bool { return s.cfg.Connector.Filter.Column(o.Table, column) })
 	entersTopic := columns != nil && s.cfg.Connector.Format.Transforms.DropsRows() // a filter may accept the new values
-	return append(columns, misread...), mark.Cause{KeyChanged: keyChanged || reencoded || entersTopic, Rekeys: reencoded}
+	// The topic may have no record from the time without a key. If it has, the verification refuses the repair.
+	withheld := s.cfg.Connector.MarksFailedTables && (s.cfg.Records.IsKeyless(a.before) || s.cfg.Records.IsKeyless(a.after))
+	return append(columns, misread...), mark.Cause{KeyChanged: keyChanged || reencoded || entersTopic, Rekeys: reencoded && !withheld}
 }
 
 // findContract returns nil for a change topic.

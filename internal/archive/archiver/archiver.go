@@ -17,6 +17,7 @@ import (
 	"cdcd/internal/archive"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/problem"
+	"cdcd/internal/problem/stall"
 	"cdcd/internal/server/monitor"
 	"cdcd/retry"
 	"cdcd/schema"
@@ -130,12 +131,14 @@ func New(c Connector, log *zap.Logger) *Archiver {
 // It retries after every error.
 func (a *Archiver) Run(ctx context.Context) {
 	defer a.closeArchive()
+	a.tracker.task, a.tracker.expiry = stall.New(ctx, stall.Archiver, ""), stall.New(ctx, stall.Archiver, "")
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	watching.Go(func() { _ = a.catchPanic(ctx, a.watchStores) }) // catchPanic logs the only possible error
 	failures := failureCounts{}
 	for ctx.Err() == nil {
 		revision := a.connector.Stored().Revision
+		a.tracker.task.Wait(errNoProgress)
 		err := a.catchPanic(ctx, a.attempt)
 		if ctx.Err() != nil {
 			return
@@ -146,6 +149,8 @@ func (a *Archiver) Run(ctx context.Context) {
 			a.log.Info("the binlog archiver restarts", zap.String("reason", string(reason)))
 		} else if err != nil {
 			a.tracker.fail(state, err)
+		} else { // there is nothing to archive
+			a.tracker.task.Done()
 		}
 		if sleepUnless(ctx, delay, pollInterval, func() bool { return a.connector.Stored().Revision != revision }) {
 			clear(failures)

@@ -149,6 +149,7 @@ func (a *Archiver) reportExpiry(ctx context.Context, err error) {
 		return
 	}
 	a.tracker.update(func(t *tracker) { t.expiryErr = err })
+	a.tracker.expiry.Report(err)
 	if err != nil && a.tracker.shouldLog("expire", "") {
 		a.log.Warn("cannot delete expired segments of the binlog archive; check that the store allows deletions", zap.Error(err))
 	}

@@ -10,6 +10,8 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/archive"
+	"cdcd/internal/problem"
+	"cdcd/internal/problem/stall"
 )
 
 // State is the condition of an archiver.
@@ -105,10 +107,13 @@ func (a *Archiver) ReadError() error {
 	return t.repairable
 }
 
+var errNoProgress = problem.New("archive.failed", "it waits for a response of the database or the store")
+
 // tracker maintains the status between listings.
 type tracker struct {
-	log     *zap.Logger
-	started time.Time
+	log          *zap.Logger
+	started      time.Time
+	task, expiry *stall.Task // set before the archiver's goroutines start
 
 	mu         sync.Mutex // guards the remaining fields
 	status     Status
@@ -187,6 +192,7 @@ func (t *tracker) endAttempt() (healthy, uploaded bool) {
 }
 
 func (t *tracker) fail(state State, err error) {
+	t.task.Report(err)
 	t.update(func(t *tracker) { t.status.State, t.status.Err, t.idle = state, err, false })
 	if t.shouldLog("failure", string(state)) {
 		t.log.Warn("the binlog is not being archived", zap.String("state", string(state)), zap.Error(err))
@@ -200,6 +206,7 @@ func (t *tracker) clearFailure() {
 		delete(t.logged, "failure")
 	}
 	t.status.State, t.status.Err = Archiving, nil
+	t.task.Advance(errNoProgress)
 }
 
 // addProgress records how far the dump has been read. Reading alone does not end a failure,
@@ -218,6 +225,7 @@ func (t *tracker) addProgress(committed time.Time, idle, flushed bool) {
 	if t.status.Err != nil {
 		return
 	}
+	t.task.Advance(errNoProgress)
 	t.status.State, t.idle = Archiving, idle
 	if idle {
 		committed = time.Now()

@@ -27,7 +27,7 @@ type AddedTables struct {
 }
 
 const (
-	repairAdvice = "if their topics already had records, run cdcd verify NAME --repair to publish the missing deletes"
+	repairAdvice = "if their topics already had records, repair them to publish the missing deletes"
 	maxNames     = 20
 )
 

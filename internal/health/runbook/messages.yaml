@@ -78,7 +78,7 @@
       match:
         - "cannot set the connector's state"
       remedy: >-
-        `snapshot.mode=recovery` needs a stored position and a completed snapshot, so set `snapshot.mode=initial`. If `cdcd offsets reset` failed, `cdcd offsets show` prints the positions that `--to` can use.
+        `snapshot.mode=recovery` needs a stored position and a completed snapshot, so set `snapshot.mode=initial`. If `cdcd offsets reset` failed, `cdcd offsets show CONNECTOR` prints the positions that `--to` can use.
     - code: position.other-server
       match:
         - "the server was replaced"
@@ -88,19 +88,24 @@
       match:
         - "no longer has this part of its binlog"
       remedy: >-
-        Use a server that has this binlog or, as a last resort, [start over](guides/runbook.md#start-over), which skips the missing changes (see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database)). With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. With `snapshot.mode=when_needed`, the connector starts over by itself, but you must still [repair the topics](guides/disasters.md#the-last-step). Raise `binlog_expire_logs_seconds` (RDS and Aurora: `binlog retention hours`) above your longest outage. If you use XA, prepared transactions must also end within that time.
+        Use a server that has this binlog or, as a last resort, [start over](guides/runbook.md#start-over), which skips the missing changes (see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database)). With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify CONNECTOR`. With `snapshot.mode=when_needed`, the connector starts over by itself, but you must still [repair the topics](guides/disasters.md#the-last-step). Raise `binlog_expire_logs_seconds` (RDS and Aurora: `binlog retention hours`) above your longest outage. If you use XA, prepared transactions must also end within that time.
+    - code: position.switchover
+      match:
+        - "but has purged its own transactions"
+      remedy: >-
+        Run the commands in the message; see [blue/green deployments](guides/cloud.md#bluegreen-deployments).
     - code: position.reassigned
       match:
         - "now identifies another transaction"
       remedy: >-
-        The primary was [restored](guides/disasters.md#restored-database) and has reused GTIDs, so [start over](guides/runbook.md#start-over), which skips the missing changes. With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. If the server certainly has the same transactions, such as a promoted replica that took the old primary's `server_id`, reset `--to` the GTID set in the error instead, and [repair the topics](guides/runbook.md#repair-the-topics).
+        The primary was [restored](guides/disasters.md#restored-database) and has reused GTIDs, so [start over](guides/runbook.md#start-over), which skips the missing changes. With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify CONNECTOR`. If the server certainly has the same transactions, such as a promoted replica that took the old primary's `server_id`, reset `--to` the GTID set in the error instead, and [repair the topics](guides/runbook.md#repair-the-topics).
     - code: position.restored
       match:
         - "does not have transactions that were already read"
         - "it has continued without"
         - "its binlog was reset or replaced"
       remedy: >-
-        Use a server that has these transactions, or wait for a restored replica to catch up. After a failover, [recover from it](guides/disasters.md#failover-that-lost-transactions). As a last resort, [start over](guides/runbook.md#start-over), which skips the missing changes (see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database)). With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify`. With `snapshot.mode=when_needed`, the connector starts over by itself, but you must still [repair the topics](guides/disasters.md#the-last-step).
+        Use a server that has these transactions, or wait for a restored replica to catch up. After a failover, [recover from it](guides/disasters.md#failover-that-lost-transactions). As a last resort, [start over](guides/runbook.md#start-over), which skips the missing changes (see [purged binlog](guides/disasters.md#purged-binlog) and [restored database](guides/disasters.md#restored-database)). With an [archive](#binlog-archive), do not reset before you have run `cdcd archive verify CONNECTOR`. With `snapshot.mode=when_needed`, the connector starts over by itself, but you must still [repair the topics](guides/disasters.md#the-last-step).
     - code: position.undone
       match:
         - "rolled back when first read is now committed"
@@ -154,7 +159,12 @@
       match:
         - "rejects records without a key"
       remedy: >-
-        Give the table a key in `message.key.columns`, or set the topic's `cleanup.policy` to `delete`.
+        Give the table a key in `message.key.columns`, or set the topic's `cleanup.policy` to `delete`. With `cdcd.table.failure.handling.mode=mark`, the other tables continue meanwhile.
+    - code: kafka.name-collision
+      match:
+        - "in topic names as equal"
+      remedy: >-
+        Rename the table, or give it another topic with a [`RegexRouter`](reference/transforms.md). With `cdcd.table.failure.handling.mode=mark`, the other tables continue meanwhile.
     - code: kafka.no-topic
       match:
         - "topic.creation is off"
@@ -196,7 +206,12 @@
         - "was logged in statement format"
         - "may have changed captured tables"
       remedy: >-
-        A session used `STATEMENT` or `MIXED` format. If you do not need the table, such as pt-table-checksum's `percona.checksums`, add it to `table.exclude.list`. Otherwise set `binlog_format=ROW` on the server and in all sessions, and [skip the transaction](guides/runbook.md#skip-a-transaction). If the message contains a `GRANT`, first run it and restart the connector, which may be enough. On MariaDB, add history partitions manually instead of with `AUTO`.
+        A session used `STATEMENT` or `MIXED` format. If the table is captured but not needed, add it to `table.exclude.list`. Otherwise set `binlog_format=ROW` on the server and in all sessions, and [skip the transaction](guides/runbook.md#skip-a-transaction). On MariaDB, add history partitions manually instead of with `AUTO`.
+    - code: binlog.statement-privilege
+      match:
+        - "cannot see whether it has triggers"
+      remedy: >-
+        Run the `GRANT` in the message, and then `cdcd connectors resume CONNECTOR`. No transaction needs to be skipped, unless the table has triggers.
     - code: binlog.incident
       match:
         - "the server wrote an incident event"
@@ -610,7 +625,7 @@
         - "login refused"
         - "denied access to the account"
       remedy: >-
-        Check the password, the account's lock and its allowed hosts. References such as `${file:…}` are reread.
+        Check the password, the account's lock and its allowed hosts. cdcd rereads references such as `${file:…}`, and retries with a growing delay.
     - code: source.tls
       match:
         - "no TLS connection"
@@ -666,7 +681,7 @@
         - "no server that is ahead is a candidate"
         - "missing GTIDs"
       remedy: >-
-        The message has the reason for each server. Restore one that has the missing GTIDs. If they are lost, [recover from the failover](guides/disasters.md#failover-that-lost-transactions).
+        The message has the reason for each server. Start a server that is down, or correct its account. If all lack GTIDs, restore one that has them, or [recover from the failover](guides/disasters.md#failover-that-lost-transactions).
     - match:
         - "skipping purged errant transactions"
       remedy: >-
@@ -753,6 +768,7 @@
   entries:
     - code: kafka.unreachable
       match:
+        - "Kafka has not responded to a request"
         - "sink: …"
         - "for transactional id …:"
       remedy: >-
@@ -1115,6 +1131,7 @@
   entries:
     - code: archive.failed
       match:
+        - "it waits for a response of the database or the store"
         - "the binlog is not being archived"
         - "no binlog to archive"
         - "archive: …"
@@ -1188,7 +1205,7 @@
       match:
         - "cannot read the purged binlog from the archive"
       remedy: >-
-        Only the archive has the next changes, and a segment is damaged, missing or encrypted with an unknown key. The error names the segment and the range. Restore the segment or add its key to `cdcd.archive.keys`, run `cdcd archive verify`, and restart the connector. Otherwise [start over](guides/runbook.md#start-over).
+        Only the archive has the next changes, and a segment is damaged, missing or encrypted with an unknown key. The error names the segment and the range. Restore the segment or add its key to `cdcd.archive.keys`, run `cdcd archive verify CONNECTOR`, and restart the connector. Otherwise [start over](guides/runbook.md#start-over).
     - code: archive.ahead
       match:
         - "the binlog archive contains transactions that the server does not have"
@@ -1218,24 +1235,24 @@
       match:
         - "the binlog archive does not contain the changes after the position"
       remedy: >-
-        The position is before the archive's start or at its end. Run `cdcd archive ls`. If the message names a segment that was deleted by mistake, restore it. Otherwise [start over](guides/runbook.md#start-over).
+        The position is before the archive's start or at its end. Run `cdcd archive ls CONNECTOR`. If the message names a segment that was deleted by mistake, restore it. Otherwise [start over](guides/runbook.md#start-over).
     - code: archive.ambiguous
       match:
         - "the position occurs more than once in the binlog archive"
       remedy: >-
-        A binlog reset or another server repeated the position. If the server was restored from a backup of that position, [reset the offsets](guides/runbook.md#resetting-offsets) to the `file:offset` at which the next range of `cdcd archive ls` starts. Otherwise choose another position or a time, or [start over](guides/runbook.md#start-over).
+        A binlog reset or another server repeated the position. If the server was restored from a backup of that position, [reset the offsets](guides/runbook.md#resetting-offsets) to the `file:offset` at which the next range of `cdcd archive ls CONNECTOR` starts. Otherwise choose another position or a time, or [start over](guides/runbook.md#start-over).
     - code: archive.gap
       match:
         - "the binlog archive has a gap"
       remedy: >-
-        The named segment is missing or unreadable, or the range was never archived. Run `cdcd archive verify`. Restore the segment or its key and restart the connector. Otherwise [skip the missing changes](guides/disasters.md#purged-binlog).
+        The named segment is missing or unreadable, or the range was never archived. Run `cdcd archive verify CONNECTOR`. Restore the segment or its key and restart the connector. Otherwise [skip the missing changes](guides/disasters.md#purged-binlog).
     - code: archive.damaged
       match:
         - "the segment is damaged"
         - "is missing; restore it from a backup"
         - "are missing; restore them from a backup"
       remedy: >-
-        Restore the named segments under their original names, and run `cdcd archive verify`.
+        Restore the named segments under their original names, and run `cdcd archive verify CONNECTOR`.
     - code: archive.expired
       match:
         - "segment …, which has expired or is missing"
@@ -1244,7 +1261,7 @@
     - match:
         - "cannot check the binlog archive for an incident event"
       remedy: >-
-        The connector resumed on MariaDB by GTIDs without this check. Run `cdcd archive verify`. If the server wrote an incident event at that position, [repair the topics](guides/runbook.md#repair-the-topics).
+        The connector resumed on MariaDB by GTIDs without this check. Run `cdcd archive verify CONNECTOR`. If the server wrote an incident event at that position, [repair the topics](guides/runbook.md#repair-the-topics).
     - code: archive.unknown-key
       match:
         - "unknown archive key"
@@ -1276,7 +1293,7 @@
         - "the process exited uncleanly … times while this archiver was starting"
         - "not starting an archiver that may crash the process"
       remedy: >-
-        Nothing is archived. Look for an out-of-memory kill: each binlog event must fit in memory, even one of an uncaptured table. Add memory and run `cdcd connectors restart`.
+        Nothing is archived. Look for an out-of-memory kill: each binlog event must fit in memory, even one of an uncaptured table. Add memory and run `cdcd connectors restart CONNECTOR`.
     - code: archive.crash-suspected
       match:
         - "the process exited uncleanly while this archiver was starting, so it waits until other archivers and connectors are stable"
@@ -1483,10 +1500,11 @@
         The connector retries. The query needs extra connections, so check `max_user_connections` if it keeps failing.
     - code: history.prune
       match:
+        - "it waits for the archive's store"
         - "cannot prune the schema history"
         - "the binlog archive has no readable range"
       remedy: >-
-        The stream continues, but the [history](reference/limits.md#schema-history) grows. Pruning needs every server in `database.hostname`, the state topic, and the whole archive with its keys. A new archive is empty until its first segment. Fix the logged error, or remove a retired server from the list. For a deleted connector, the next leader retries.
+        The stream continues, but the [history](reference/limits.md#schema-history) grows. Pruning needs the database, the state topic, and the whole archive with its keys. A new archive is empty until its first segment. A server of a list is ignored after an hour without a response. For a deleted connector, the next leader retries.
     - match:
         - "cannot read the real ENUM or SET labels"
       remedy: >-
@@ -1536,6 +1554,10 @@
       remedy: >-
         Run `cdcd marks list CONNECTOR`, and then the command of each [mark](guides/marks.md), usually `cdcd verify CONNECTOR --marked --repair`. If a difference is intended, dismiss its mark.
     - match:
+        - "withholding the rows of a table"
+      remedy: >-
+        Fix the cause in the message. [The table is marked](guides/init.md#tables-that-cannot-be-published), and a repair then publishes its rows.
+    - match:
         - "cannot read the definition of a marked table"
       remedy: >-
         The topic cannot be repaired without it. Fix the cause that the error reports, such as a missing `SELECT` privilege, and restart the connector. Otherwise [set the definition](guides/schema.md#set-a-definition), or [dismiss the mark](guides/marks.md#dismiss-a-mark).
@@ -1552,6 +1574,7 @@
         Check that the connector reads the right database. Then [approve the repairs](guides/auto-repair.md#approve-a-repair) on the status page, or with `cdcd marks approve CONNECTOR`.
     - code: verify.failing
       match:
+        - "it waits for the work directory"
         - "verifications are failing"
         - "a verification failed"
         - "the connector restarted before Kafka confirmed the repair"
@@ -1559,6 +1582,7 @@
         Streaming continues, and cdcd retries. `cdcd marks list CONNECTOR --verifications` shows each error. Run `cdcd check --connect` to test the `Read` ACL and the work directory.
     - code: verify.overdue
       match:
+        - "it waits until the connector has caught up"
         - "a scheduled verification is overdue"
         - "the connector lags too far behind"
       remedy: >-
@@ -1574,7 +1598,7 @@
     - match:
         - "another producer has written to a topic, possibly an earlier session"
       remedy: >-
-        This is normal for a shared topic. Otherwise, a [late request](internals/exactly-once.md#at-least-once) may have overwritten newer records, so run [`cdcd verify --repair`](guides/verify.md).
+        This is normal for a shared topic. Otherwise, a [late request](internals/exactly-once.md#at-least-once) may have overwritten newer records, so run [`cdcd verify CONNECTOR --repair`](guides/verify.md).
     - match:
         - "cannot check the last commits before a crash"
       remedy: >-
@@ -1586,7 +1610,7 @@
     - match:
         - "cannot backfill a table"
       remedy: >-
-        Its changes are streamed, but existing rows are missing. Fix the logged error and restart the connector, or cancel the [backfill](guides/snapshots.md#adding-tables) with `cdcd snapshot CONNECTOR TABLE --cancel`.
+        Its changes are streamed, but existing rows are missing. cdcd retries a missing privilege. Fix any other error and restart the connector, or cancel the [backfill](guides/snapshots.md#adding-tables) with `cdcd snapshot CONNECTOR TABLE --cancel`.
     - code: snapshot.new-tables
       match:
         - "cannot use cdcd.snapshot.new.tables"
@@ -1600,7 +1624,7 @@
     - match:
         - "snapshot.mode replaces the stored position with a new snapshot"
       remedy: >-
-        Run [`cdcd verify --repair`](guides/verify.md#repair) to publish the deletes, or set `snapshot.mode=initial`.
+        Run [`cdcd verify CONNECTOR --repair`](guides/verify.md#repair) to publish the deletes, or set `snapshot.mode=initial`.
     - match:
         - "streaming pauses to backfill a table"
       remedy: >-
@@ -1794,9 +1818,29 @@
       match:
         - "cannot read an incremental snapshot chunk"
         - "temporary failure reading the chunk"
+      remedy: >-
+        cdcd retries. Fix the cause in the message, or cancel the snapshot with `cdcd snapshot CONNECTOR --cancel`.
+    - code: stall.disk-full
+      remedy: >-
+        Free space on the disk that the error names. The activity then continues by itself.
+    - code: stall.denied
+      remedy: >-
+        Grant the privilege that the error names; see the [required privileges](guides/database.md#the-account). The activity then continues by itself.
+    - code: source.no-response
+      match:
+        - "the database has not responded to a query"
+      remedy: >-
+        Check the database's load and free disk space, and the network. `SHOW PROCESSLIST` shows a slow query. cdcd reconnects after `database.query.timeout.ms`.
+    - code: snapshot.awaits-stream
+      match:
+        - "its rows wait until the stream"
+      remedy: >-
+        The snapshot continues once the connector has caught up. If it has no lag, check that the binlog contains the writes to the signal table.
+    - code: signal.channel
+      match:
         - "cannot read the signal channel"
       remedy: >-
-        If this persists, check the database or Kafka.
+        Signals wait until cdcd can read their topic or file. Check the brokers, the credentials and the `Read` ACL, or the file's permissions.
     - match:
         - "the topic does not exist"
       remedy: >-
@@ -2339,7 +2383,7 @@
     - match:
         - "does not log cascaded changes"
       remedy: >-
-        Change child rows in the application and the key to `RESTRICT`, or upgrade to MySQL 9.6. [Automatic repair](guides/auto-repair.md) or [`cdcd verify --repair`](guides/verify.md#repair) publishes the missed changes.
+        Change child rows in the application and the key to `RESTRICT`, or upgrade to MySQL 9.6. [Automatic repair](guides/auto-repair.md) or [`cdcd verify CONNECTOR --repair`](guides/verify.md#repair) publishes the missed changes.
     - match:
         - "only if its source does"
       remedy: >-

@@ -1,8 +1,11 @@
 package runbook
 
 import (
+	"html"
+	"regexp"
 	"strings"
 
+	"cdcd/internal/base/message"
 	"cdcd/internal/health/manual"
 	"cdcd/internal/health/markdown"
 	"cdcd/internal/problem"
@@ -22,6 +25,21 @@ type Remedy struct {
 	Section string // the heading above the remedy
 	Anchor  string // the id of that heading
 	Resumes bool   // it resumes the connector, or links to a procedure that does
+}
+
+// connectorCommand matches a command of the catalogue that names a connector.
+var connectorCommand = regexp.MustCompile(`cdcd ([a-z -]+?) CONNECTOR( TABLE)?((?: --[a-z-]+)*)`)
+
+// For returns r with a connector's name in its commands.
+func (r Remedy) For(connector string) Remedy {
+	name := func(text string, escape func(string) string) string {
+		return connectorCommand.ReplaceAllStringFunc(text, func(command string) string {
+			parts := connectorCommand.FindStringSubmatch(command)
+			return escape(message.Command(parts[1], strings.TrimSpace(parts[3]), append([]string{connector}, strings.Fields(parts[2])...)...))
+		})
+	}
+	r.Text, r.HTML = name(r.Text, func(text string) string { return text }), name(r.HTML, html.EscapeString)
+	return r
 }
 
 // Row is an entry of the catalogue.

@@ -98,3 +98,15 @@ func BenchmarkFind(b *testing.B) {
 	}
 	b.ReportMetric(float64(b.Elapsed())/float64(b.N*len(messages)), "ns/message")
 }
+
+func TestRemedy_NamesConnector(t *testing.T) {
+	for _, row := range Load().Rows() {
+		if r := row.For("-<b>"); strings.Contains(r.Text+r.HTML, "CONNECTOR") || strings.Contains(r.HTML, "<b>") {
+			t.Errorf("%s: %s", row.Code, r.HTML)
+		}
+	}
+	r, _ := Load().Find("mark.present", "")
+	if got, want := r.For("-a b").Text, "cdcd verify --marked --repair -- '-a b'"; !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

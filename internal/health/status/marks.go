@@ -37,7 +37,7 @@ func addFix(connector string, m mark.Mark, writers repair.Writers) Mark {
 func OfferApprovals(connector string, marks []Mark, set *mark.Set) {
 	for i, m := range marks {
 		if m.Reason.IsDamage() && m.Remedy() == mark.ByRepair && set.RepairWaits(m.Output) {
-			marks[i].Fix, marks[i].Waits = "cdcd marks approve "+message.ShellWord(connector), true
+			marks[i].Fix, marks[i].Waits = message.Command("marks approve", "", connector), true
 		}
 	}
 }

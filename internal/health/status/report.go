@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"cdcd/internal/problem"
+	"cdcd/internal/problem/stall"
 )
 
 // The names of the links, in the order of the data flow.
@@ -68,11 +69,13 @@ type NodeReport struct {
 	Ended map[string]RowCounter `json:"ended,omitempty"`
 }
 
-// Impact classifies a warning about a database server.
+// Impact classifies a warning about a database server or a stalled activity.
 type Impact struct {
 	Link   string       `json:"link"`
 	Health Health       `json:"health"`
 	Code   problem.Code `json:"code,omitempty"`
+	// Activity is set if the warning describes a stall.
+	Activity stall.Activity `json:"activity,omitempty"`
 }
 
 // Shorten limits s to the given number of bytes. It removes the middle, because an error ends with

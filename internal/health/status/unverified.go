@@ -46,15 +46,14 @@ func SummarizeUnverified(connector string, set *mark.Set, writers repair.Writers
 	for i, m := range group.Newest {
 		group.Newest[i] = addFix(connector, m.Mark, writers)
 	}
-	name := message.ShellWord(connector)
-	s := &UnverifiedSummary{group, "cdcd marks dismiss " + name + " --reason unverified", next.Refusal()}
+	s := &UnverifiedSummary{group, message.Command("marks dismiss", "--reason unverified", connector), next.Refusal()}
 	switch steps := next.Steps(connector); {
 	case len(steps) > 0:
 		s.Fix = steps[0].Command
 	case next.Remedy() == mark.ByRepair:
 		s.Fix = next.FixCommand(connector)
 	case next.Remedy() == mark.ByVerification:
-		s.Fix = "cdcd verify " + name + " --unverified"
+		s.Fix = message.Command("verify", "--unverified", connector)
 	}
 	return s
 }

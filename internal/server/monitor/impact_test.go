@@ -17,11 +17,12 @@ func TestProblem_Impact(t *testing.T) {
 		c.warnOfPurge(event.Position{}, nil)
 	}
 	for i, want := range []string{
-		"{Replica failing replication.stopped}", "{Replica warning replication.lag}", "{Binlog warning retention.at-risk}",
-		"{Binlog warning retention.at-risk}", "{Binlog failing retention.at-risk}", "{Binlog failing retention.purged}",
+		"Replica failing replication.stopped", "Replica warning replication.lag", "Binlog warning retention.at-risk",
+		"Binlog warning retention.at-risk", "Binlog failing retention.at-risk", "Binlog failing retention.purged",
 	} {
-		if p := c.status.Problems[i]; fmt.Sprint(p.Impact()) != want {
-			t.Errorf("%s: got %v, want %s", p, p.Impact(), want)
+		p := c.status.Problems[i]
+		if got := p.Impact(); fmt.Sprintf("%s %s %s", got.Link, got.Health, got.Code) != want {
+			t.Errorf("%s: got %v, want %s", p, got, want)
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"cdcd/internal/base/panics"
 	"cdcd/internal/health/status"
 	"cdcd/internal/problem"
+	"cdcd/internal/problem/stall"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -183,6 +184,7 @@ type Monitor struct {
 	wake      chan struct{}
 
 	// The remaining fields are accessed only by Run, and by the round that it waits for.
+	task    *stall.Task
 	cfg     *Config
 	target  target
 	server  string // the address of the server that was last checked
@@ -229,6 +231,7 @@ func (m *Monitor) Status() *Status { return m.status.Load() }
 
 // Run checks the server periodically until ctx ends.
 func (m *Monitor) Run(ctx context.Context) {
+	m.task = stall.New(ctx, stall.ServerCheck, "")
 	for ctx.Err() == nil {
 		m.updateStatus(ctx)
 		select {
@@ -252,6 +255,7 @@ func (m *Monitor) CheckNow() {
 func (m *Monitor) updateStatus(ctx context.Context) {
 	var c *checker
 	var err error
+	m.task.Wait(source.ErrNoResponse)
 	for c == nil || (c.interrupted && ctx.Err() == nil) {
 		c = &checker{tables: &m.tables, status: &Status{}}
 		if last := m.Status(); last != nil {
@@ -260,6 +264,7 @@ func (m *Monitor) updateStatus(ctx context.Context) {
 		c.frontier, c.frontierKnown = m.connector.Frontier()
 		err = catchPanic(func() error { return m.inspectServer(ctx, c) })
 	}
+	m.task.Report(err)
 	if panicked, ok := errors.AsType[*panics.Error](err); ok {
 		m.log.Error("the check of the database server failed", zap.Error(panicked), zap.String("stack", panicked.Stack))
 	}

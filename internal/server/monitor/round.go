@@ -29,9 +29,9 @@ func (t target) account() string { return t.login.User + "@" + t.login.Address()
 func (t target) equal(other target) bool {
 	sameSigner := t.login.IAM.Equal(other.login.IAM)
 	for _, c := range []*source.Config{&t.login, &other.login} {
-		c.IAM, c.ServerID, c.Queries, c.Comments = nil, 0, false, false
+		c.IAM, c.Keeper, c.ServerID, c.Queries, c.Comments = nil, nil, 0, false, false
 	}
-	return sameSigner && reflect.DeepEqual(t, other)
+	return sameSigner && reflect.DeepEqual(t, other) //nolint:govet // the only errors are in the keepers
 }
 
 // untilDue returns the time until the next periodic check. Equal targets are due together, and

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cdcd/internal/problem"
+	"cdcd/internal/problem/stall"
 	"cdcd/internal/verify/repair"
 	"cdcd/retry"
 )
@@ -38,6 +39,9 @@ func (p *pacer) wait(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, requestTimeout, errLagging)
 	defer cancel()
+	task := stall.NewStep(ctx)
+	defer task.Done()
+	task.Wait(errLagging)
 	request := repair.BarrierRequest{Wait: true}
 	backoff := retry.Backoff{Min: 100 * time.Millisecond, Max: time.Second}
 	err := backoff.Do(ctx, func() (bool, error) {

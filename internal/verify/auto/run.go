@@ -14,6 +14,7 @@ import (
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
 	"cdcd/internal/problem"
+	"cdcd/internal/problem/stall"
 	"cdcd/internal/verify"
 	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/repair"
@@ -51,6 +52,7 @@ type run struct {
 	marks   []mark.Mark // at the start
 	repairs bool
 
+	task      *stall.Task
 	report    *verify.Report
 	wait      *status.RepairWait // set if the repair needs approval
 	exempt    decide.Exempt      // describes wait
@@ -66,12 +68,14 @@ func (s *Scheduler) execute(ctx context.Context, j job, verifyOutput func(contex
 	r := &run{Scheduler: s, job: j, started: time.Now(), before: s.load(j.output), marks: s.cfg.Marks.MarksOf(j.output), omitted: s.cfg.Marks.Omitted(j.output)}
 	r.repairs = ((s.cfg.Policy.Auto || r.before.Wait != nil) && !r.before.isHalted()) || r.before.Request.Repair
 	log := s.cfg.Logger.With(zap.Stringer("output", j.output))
+	r.task = stall.New(ctx, stall.Verification, j.output.String())
+	defer r.task.Done()
 	r.showProgress(verify.Progress{Step: verify.Waiting})
 	defer s.progress.Store(nil)
 	s.tables.watch(j.output.Table, time.Time{})
 
 	var stack string
-	err := panics.Supervise(ctx, unwindTimeout, func(ctx context.Context) error { return verifyOutput(ctx, r) }, func(e *panics.Error) { stack = e.Stack })
+	err := panics.Supervise(r.task.Inside(ctx), unwindTimeout, func(ctx context.Context) error { return verifyOutput(ctx, r) }, func(e *panics.Error) { stack = e.Stack })
 	switch stalled := r.unsettled.Load() && errors.Is(context.Cause(ctx), errStalled); {
 	case err != nil && ctx.Err() != nil && !stalled:
 		return
@@ -86,6 +90,7 @@ func (s *Scheduler) execute(ctx context.Context, j job, verifyOutput func(contex
 		}
 		log.Warn("a verification failed", zap.String("error", text), zap.String("stack", stack))
 		s.update(j.output, func(rec *record) { r.recordFailure(rec, text, stalled) })
+		s.failures.report(j.output, problem.WithoutAdvice(err))
 		if verify.LacksSpace(err) && !j.trigger.isBackground() { // the scan that it has interrupted cannot free its space
 			_ = verify.RemoveCheckpoints(s.cfg.Node.workDir(true), s.cfg.Connector)
 		}
@@ -120,6 +125,12 @@ func (r *run) skip(log *zap.Logger, reason string) {
 }
 
 func (r *run) showProgress(p verify.Progress) {
+	if last := r.progress.Load(); last == nil || last.Step != string(p.Step) || last.Done != p.Done {
+		r.task.Advance(errNoProgress)
+		if time.Since(r.started) > stall.Limit && p.Done > 0 { // a long retry has passed the earlier failure
+			r.failures.report(r.output, nil)
+		}
+	}
 	r.progress.Store(&status.VerificationProgress{
 		Output: r.output, Started: r.started.UTC(), Step: string(p.Step), Done: p.Done, Total: p.Total, SecondsLeft: p.Left.Seconds(),
 	})

@@ -14,6 +14,7 @@ import (
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
 	"cdcd/internal/mark/note"
+	"cdcd/internal/problem/stall"
 	"cdcd/internal/verify"
 	"cdcd/internal/verify/repair"
 	"cdcd/schema"
@@ -72,6 +73,7 @@ type Scheduler struct {
 	surveyed atomic.Pointer[survey]
 	progress atomic.Pointer[status.VerificationProgress] // nil between runs
 	tables   changeWatch
+	failures failures
 
 	mu sync.Mutex // serializes the changes of notes
 }
@@ -127,6 +129,7 @@ func (s *Scheduler) update(o mark.Output, change func(*record)) {
 
 // Run starts the verifications that are due, until ctx ends. A failure or a panic affects only one run.
 func (s *Scheduler) Run(ctx context.Context) {
+	s.failures.newTask = func(o mark.Output) *stall.Task { return stall.New(ctx, stall.Verification, o.String()) }
 	for ctx.Err() == nil {
 		if a := s.attached.Load(); a != nil {
 			s.serveSession(ctx, a)
@@ -161,6 +164,7 @@ func (s *Scheduler) serveSession(ctx context.Context, a *attachment) {
 	}()
 	for {
 		view, outdated := surveyor.refresh(time.Now())
+		s.failures.keep(func(o mark.Output) bool { return view.willRun(o) && s.load(o).Error != "" })
 		switch next := s.chooseJob(ctx, view); {
 		case active.done != nil:
 			// Only the scan has checkpoints.

@@ -23,7 +23,7 @@ func summarize(connector string, outputs []status.Verification) (s status.Verifi
 		if v.Wait != nil {
 			s.Waiting++
 			if waiting == "" {
-				waiting = "the repair of " + v.Output.String() + " needs approval, because " + v.Wait.Reason + "; it would " + humanize.Plan(v.Wait.Counts()) + "; run cdcd marks approve " + message.ShellWord(connector)
+				waiting = "the repair of " + v.Output.String() + " needs approval, because " + v.Wait.Reason + "; it would " + humanize.Plan(v.Wait.Counts()) + "; run " + message.Command("marks approve", "", connector)
 			}
 		}
 		if v.Error != "" {

@@ -93,6 +93,12 @@ func (v *survey) find(o mark.Output) (i int, found bool) {
 	return slices.BinarySearchFunc(v.plans, o, func(p outputPlan, o mark.Output) int { return p.status.Output.Compare(o) })
 }
 
+// willRun reports whether a run of an output is planned.
+func (v *survey) willRun(o mark.Output) bool {
+	i, found := v.find(o)
+	return found && !v.plans[i].next().IsZero()
+}
+
 func (s *surveyor) planOutput(at *situation) outputPlan {
 	p := outputPlan{at.makePlan(s.cfg.Policy, s.cfg.Identity), at.describe(), at.needsOperator(s.cfg.Identity)}
 	p.status.Queued, p.status.Next = p.status.Queued || p.isQueued(), p.next().UTC()

@@ -11,6 +11,7 @@ import (
 
 	"cdcd/connector/incremental"
 	"cdcd/internal/base/throttle"
+	"cdcd/internal/problem/stall"
 	"cdcd/retry"
 	"cdcd/source"
 )
@@ -31,6 +32,9 @@ type DB struct {
 // Open connects to the server that stream identifies, as [incremental.Dial] does, and inspects it. The
 // limiter, which may be nil, applies to all tables together.
 func Open(ctx context.Context, cfg source.Config, stream source.ServerInfo, limiter *throttle.Limiter) (*DB, error) {
+	task := stall.NewStep(ctx)
+	defer task.Done()
+	task.Wait(source.ErrNoResponse)
 	cfg, err := cfg.Choose(ctx, "")
 	if err != nil {
 		return nil, err
@@ -66,6 +70,9 @@ func (e finalError) Unwrap() error { return e.error }
 // retryQuery calls query until it succeeds or fails permanently. Every error closes the
 // connection, which ends its transaction.
 func (db *DB) retryQuery(ctx context.Context, query func(*source.Server) error) error {
+	task := stall.NewStep(ctx)
+	defer task.Done()
+	task.Wait(source.ErrNoResponse)
 	var firstFailure time.Time
 	backoff := retry.Backoff{Min: 50 * time.Millisecond, Max: time.Second}
 	return backoff.Do(ctx, func() (again bool, err error) {

@@ -206,10 +206,10 @@ func (w *schemaWriter) writeRecord(s *shape.Schema, namespace string) {
 		}
 		field := w.FieldName(f.Name)
 		if other, ok := original[field]; ok {
-			w.err = problem.Errorf("format.field-name", "fields %s and %s have the same Avro name %s; rename or exclude one of them", other, f.Name, field)
+			w.err = problem.Kind{Code: "format.field-name", Naming: true}.Errorf("fields %s and %s have the same Avro name %s; rename or exclude one of them", other, f.Name, field)
 		}
 		if !validName.MatchString(field) {
-			w.err = problem.Errorf("format.field-name", "%q is not a valid field name in Avro; set field.name.adjustment.mode=avro on the connector "+
+			w.err = problem.Kind{Code: "format.field-name", Naming: true}.Errorf("%q is not a valid field name in Avro; set field.name.adjustment.mode=avro on the connector "+
 				"or on EventRouter, or change the transform that names the field", field)
 		}
 		original[field] = f.Name

@@ -50,7 +50,7 @@ func scrubName(name string) string {
 
 func isDigit(ch byte) bool { return '0' <= ch && ch <= '9' }
 
-var errName = problem.New("format.protobuf-name", "is not a valid name in Protobuf; set scrub.invalid.names on the converter, or field.name.adjustment.mode=avro")
+var errName = problem.Kind{Code: "format.protobuf-name", Naming: true}.New("is not a valid name in Protobuf; set scrub.invalid.names on the converter, or field.name.adjustment.mode=avro")
 
 // validateName checks the name of a message or field. Package names are not checked: Java
 // accepts any, although protoc does not.

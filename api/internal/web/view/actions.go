@@ -105,7 +105,7 @@ func (r *Renderer) notice(o Outcome, c status.Summary) g.Node {
 	if o.Error != "" {
 		return h.Div(h.ID("notice"), h.Class("callout diagnosis"), healthAttr(status.Failing), h.Role("alert"),
 			h.Div(h.H2(g.Textf("The %s did not start for one or more tables", o.Action)), message(o.Error)),
-			h.Div(h.H2(g.Text("What to do")), r.remedy("snapshot.cannot-start", o.Error, c.Node, warningsSection)),
+			h.Div(h.H2(g.Text("What to do")), r.remedy("snapshot.cannot-start", o.Error, c.Name, c.Node, warningsSection)),
 		)
 	}
 	if o.Dismissed > 0 {

@@ -159,7 +159,7 @@ func contracts(list []status.Contract) g.Node {
 	})))
 }
 
-func (r *Renderer) recentErrors(list []status.RecentError, now time.Time) g.Node {
+func (r *Renderer) recentErrors(connector string, list []status.RecentError, now time.Time) g.Node {
 	return card("errors", "Recent errors", g.If(len(list) == 0, hint("None recorded.")),
 		entries(list, visibleErrors, func(e status.RecentError) g.Node {
 			sum := sha256.Sum256([]byte(e.Node + "\x00" + e.Message))
@@ -170,7 +170,7 @@ func (r *Renderer) recentErrors(list []status.RecentError, now time.Time) g.Node
 					g.If(e.Count > 1, h.Span(g.Text(humanize.Plural(e.Count, "time")))),
 				),
 				message(e.Message),
-				disclosure("What to do", r.remedy(e.Code, e.Message, e.Node, retriesSection)),
+				disclosure("What to do", r.remedy(e.Code, e.Message, connector, e.Node, retriesSection)),
 			)
 		}),
 	)

@@ -49,7 +49,7 @@ func (r *Renderer) Connector(p Page, d status.Detail, outcome Outcome) []byte {
 		unverified(p, d),
 		g.If(!isWaiting, verified),
 		deadLetters(d),
-		r.recentErrors(d.Errors, d.Time),
+		r.recentErrors(d.Name, d.Errors, d.Time),
 		tableCounts(d.Activity),
 		schemaChanges(d.Activity),
 		contracts(d.Contracts),
@@ -62,7 +62,7 @@ func (r *Renderer) currentProblem(c status.Summary) g.Node {
 	}
 	return h.Section(h.Class("callout diagnosis"), healthAttr(c.Health),
 		h.Div(h.ID("problem"), h.H2(g.Text("Problem")), message(c.Problem)),
-		h.Div(h.ID("remedy"), h.H2(g.Text("What to do")), r.remedy(c.Cause.Code, c.Problem, c.Node, fallbackSection(c)),
+		h.Div(h.ID("remedy"), h.H2(g.Text("What to do")), r.remedy(c.Cause.Code, c.Problem, c.Name, c.Node, fallbackSection(c)),
 			g.If(c.State == "failed", r.failureHint(c))),
 	)
 }

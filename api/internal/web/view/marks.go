@@ -30,7 +30,7 @@ func marks(p Page, d status.Detail) g.Node {
 		return nil
 	}
 	return card("marks", "Topics that may differ from their tables", g.Map(d.Marks.Groups, func(group status.MarkGroup) g.Node {
-		return markGroup(p, d.Name, group, "cdcd marks list "+shell.ShellWord(d.Name))
+		return markGroup(p, d.Name, group, shell.Command("marks list", "", d.Name))
 	}))
 }
 
@@ -41,7 +41,7 @@ func unverified(p Page, d status.Detail) g.Node {
 	}
 	return card("unverified", "Unverified topics",
 		h.P(g.Text("No difference is known, but cdcd cannot prove these changes harmless. "), g.If(u.Count > 1, g.Group{g.Text("Run: "), code(u.Fix)})),
-		markGroup(p, d.Name, u.MarkGroup, "cdcd marks list "+shell.ShellWord(d.Name)+" --unverified"),
+		markGroup(p, d.Name, u.MarkGroup, shell.Command("marks list", "--unverified", d.Name)),
 	)
 }
 
@@ -93,6 +93,6 @@ func (r *Renderer) ConfirmDismissal(p Page, name string, d Dismissal, m status.M
 func deadLetters(d status.Detail) g.Node {
 	return g.If(d.DeadLetters > 0, card("dead-letters", "Dead letters",
 		h.P(g.Text("The connector has skipped "), h.B(g.Text(humanize.Plural(int(d.DeadLetters), "change"))),
-			g.Text(" in total. List the letters: "), code("cdcd dead-letters "+shell.ShellWord(d.Name))),
+			g.Text(" in total. List the letters: "), code(shell.Command("dead-letters", "", d.Name))),
 	))
 }

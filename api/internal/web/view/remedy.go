@@ -24,9 +24,9 @@ func runbookURL(anchor string) string { return runbookPath + "#" + anchor }
 
 // remedy renders the runbook's entry for a problem, or general advice and a link to the fallback
 // section. The node is the one that reported the problem, if known.
-func (r *Renderer) remedy(code problem.Code, message, node, fallback string) g.Node {
+func (r *Renderer) remedy(code problem.Code, message, connector, node, fallback string) g.Node {
 	if found, ok := r.runbook().Find(code, message); ok {
-		return g.Group{h.Div(g.Raw(found.HTML)), h.P(link(runbookURL(found.Anchor), "Runbook: "+found.Section))}
+		return g.Group{h.Div(g.Raw(found.For(connector).HTML)), h.P(link(runbookURL(found.Anchor), "Runbook: "+found.Section))}
 	}
 	log := "the logs of the nodes"
 	if node != "" {

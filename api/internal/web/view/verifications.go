@@ -63,7 +63,7 @@ func verifications(p Page, d status.Detail) g.Node {
 		g.If(list.Error != "", abbreviate("The results may be missing or out of date: "+list.Error, problemLength, hint)),
 		entries(list.Outputs, visibleRows, func(v status.Verification) g.Node { return verification(p, d.Name, v) }),
 		g.If(list.Omitted > 0, h.P(h.Class("hint"), g.Text(humanize.Plural(list.Omitted, "more topic")+" not listed. List all: "),
-			code("cdcd marks list "+shell.ShellWord(d.Name)+" --verifications"))),
+			code(shell.Command("marks list", "--verifications", d.Name)))),
 	)
 }
 

@@ -76,7 +76,7 @@ func TestConnector_Content(t *testing.T) {
 	r, d := New(), failedDetail()
 	remedy, _ := r.runbook().Find("", purgedError)
 	requireText(t, r.Connector(operator(), d, Outcome{Action: Resume}),
-		"resume request was accepted", "What to do "+visibleText([]byte(remedy.HTML)), "Runbook: Position errors",
+		"resume request was accepted", "What to do "+visibleText([]byte(remedy.For(d.Name).HTML)), "Runbook: Position errors",
 		"Time left 12m 34s", "2 more tables not listed. You can cancel this snapshot when the connector is streaming. Rows per second", "billing.invoices 1,204,331 88,120 17 4,200,000 1 billing.refunds",
 		"added column note", "invoices.v2 backfilling", "6m 40s ago", "3 times", "does not retry", "now from a binlog purge")
 	requireText(t, r.Connector(Page{}, status.Detail{Summary: healthyOverview(1).Connectors[0]}, Outcome{}), "if it stops now")
@@ -159,7 +159,7 @@ func TestProblem_NamesOneActionAndLinksToPages(t *testing.T) {
 	}
 	f(problem.New("kafka.too-large", "reworded"), "resume", `href="/ui/docs/guides/large-values.md"`)
 	f(errors.New("see docs/guides/runbook.md#start-over. Then retry"), "</a>#", `href="/ui/runbook#start-over"`)
-	f(problem.Kind{Advice: problem.StartOver("")}.New("lost"), "restart", "does not retry")
+	f(problem.Kind{Advice: problem.StartOver("")}.New("lost"), "restart it", "does not retry")
 	f(problem.Kind{Procedure: true}.New("follow docs/guides/disasters.md#purged-binlog"), "restart", "does not retry")
 	f(errors.New("its binlog was reset or replaced"), "restart", "does not retry")
 	f(errors.New("an unknown error"), "resume", "Restart it")

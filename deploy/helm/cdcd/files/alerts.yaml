@@ -28,6 +28,16 @@ groups:
           summary: Connector {{ $labels.connector }} is not delivering changes.
           runbook_url: '{{ or $externalLabels.cdcd_url "http://localhost:8083" }}/ui/runbook#cdcdconnectorstalled'
 
+      # The metric appears after a minute. CdcdConnectorStalled covers an outage of the whole connector.
+      - alert: CdcdActivityStalled
+        expr: |
+          max by (job, connector, activity) (cdcd_activity_stalled_seconds)
+          unless on (job, connector) max by (job, connector) (cdcd_connector_ready) == 0
+        labels: {severity: warning}
+        annotations:
+          summary: The {{ $labels.activity }} of connector {{ $labels.connector }} makes no progress.
+          runbook_url: '{{ or $externalLabels.cdcd_url "http://localhost:8083" }}/ui/runbook#cdcdactivitystalled'
+
       # An isolated node may not know that the connector was resumed.
       - alert: CdcdConnectorPaused
         expr: |

@@ -43,7 +43,7 @@ var sections = []struct{ title, files, labels string }{
 	{"Connector metrics", "connector/metrics.go", "connector"},
 	{"Database server metrics", "internal/server/monitor/metrics.go", "connector"},
 	{"Binlog archive metrics", "internal/archive/archiver/metrics.go", "connector"},
-	{"Node metrics", "daemon/state_metric.go cluster/metrics.go api/refusals.go", ""},
+	{"Node metrics", "daemon/state_metric.go daemon/stalls.go cluster/metrics.go api/refusals.go", ""},
 	{"Streaming metrics", "connector/metrics_stream.go", "context name plugin"},
 	{"Snapshot metrics", "connector/metrics_snapshot.go", "context name plugin"},
 }

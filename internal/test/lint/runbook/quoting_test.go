@@ -25,10 +25,13 @@ func TestCommands_QuoteNames(t *testing.T) {
 				if a, ok := n.(*ast.AssignStmt); ok {
 					variables[types.ExprString(a.Lhs[0])] = types.ExprString(a.Rhs[0])
 				}
+				if call, ok := n.(*ast.CallExpr); ok && types.ExprString(call.Fun) == "message.Command" {
+					checked++
+				}
 				for _, name := range findCommandArguments(n) {
 					checked++
 					if text := types.ExprString(name); !strings.Contains(text+variables[text], ".Shell") {
-						t.Errorf("%s: quote %s with message.ShellWord", s.files.Position(name.Pos()), text)
+						t.Errorf("%s: pass %s to message.Command", s.files.Position(name.Pos()), text)
 					}
 				}
 			}

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -15,9 +14,6 @@ import (
 	"cdcd/internal/test/env/proxy"
 	"cdcd/internal/test/env/wait"
 )
-
-// blamedStart is a known fault: the crash guard blames a connector that only waits, so three kills stop it.
-const blamedStart = "blamed-start"
 
 // maxStarts is the number of interrupted starts after which a node refuses another.
 const maxStarts = 3
@@ -30,17 +26,15 @@ func (n *Node) countsStart(number int) bool {
 	})
 }
 
-// avoidLastStart waits until the nodes can crash without reaching blamedStart.
+// avoidLastStart waits until a crash would not be the third that interrupts a start.
 func (s *storm) avoidLastStart(nodes ...*Node) {
 	s.t.Helper()
-	if s.avoids[blamedStart] {
-		s.Until(90*time.Second, "no node is in its last start", func() bool {
-			return !slices.ContainsFunc(nodes, func(n *Node) bool { return n.countsStart(maxStarts) })
-		})
-	}
+	s.Until(90*time.Second, "no node is in its last start", func() bool {
+		return !slices.ContainsFunc(nodes, func(n *Node) bool { return n.countsStart(maxStarts) })
+	})
 }
 
-func TestKnown_BlamedStart(t *testing.T) {
+func TestCrashGuard_IgnoresWaitingConnector(t *testing.T) {
 	server := mysqltest.Start(t, mysqltest.MySQL97)
 	db := createCrashTables(t, server)
 	c := New(t, Config{Nodes: 1, Kafka: kafkatest.Start(t, kafkatest.Config{}), MySQL: server, Connectors: map[string]map[string]string{
@@ -48,17 +42,15 @@ func TestKnown_BlamedStart(t *testing.T) {
 	}})
 	n := c.Nodes[0]
 	n.MySQL.HalfOpen(proxy.Response)
-	for start := 1; start <= maxStarts; start++ {
+	for range maxStarts {
 		n.Start()
-		n.Until(time.Minute, "the connector starts", func() bool { return n.countsStart(start) })
-		if wait.Within(2*time.Second, func() bool { return !n.countsStart(start) }) {
-			t.Fatalf("a waiting connector is no longer blamed; remove the switch %s, and require that the connector runs", blamedStart)
+		n.Until(time.Minute, "the connector starts", func() bool { return n.countsStart(1) })
+		if !wait.Within(20*time.Second, func() bool { return !n.countsStart(1) }) { // before its login times out
+			t.Fatal("a waiting connector is still blamed")
 		}
 		n.Kill()
 	}
 	n.Heal()
 	n.Start()
-	if reason := superviseUntilFailed(c, db, 0); !strings.Contains(reason, crashLoop) {
-		t.Errorf("the connector failed with: %s", reason)
-	}
+	n.Until(time.Minute, "the connector runs", func() bool { return n.Part(db).Phase == "running" })
 }

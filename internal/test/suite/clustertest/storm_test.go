@@ -10,14 +10,12 @@ import (
 
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/wait"
-	"cdcd/internal/test/oracle/known"
 )
 
 // storm is a rig in the way of faults that are drawn.
 type storm struct {
 	*rig
 	rng     *rand.Rand
-	avoids  known.Switches
 	short   bool          // nothing that takes half a minute
 	grant   time.Duration // how long a node may go on by itself
 	silence time.Duration // after which it is taken for dead
@@ -33,7 +31,7 @@ func newStorm(t *testing.T, o options, seed uint64) *storm {
 	o.killsKafka = true
 	o.timing = "wan"
 	s := &storm{
-		rig: newRig(t, o), rng: rand.New(rand.NewPCG(seed, 0)), avoids: known.Load(t, blamedStart),
+		rig: newRig(t, o), rng: rand.New(rand.NewPCG(seed, 0)),
 		grant: 2100 * time.Millisecond, silence: 3 * time.Second,
 	}
 	s.bank.Huge = 20_000

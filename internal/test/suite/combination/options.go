@@ -42,6 +42,7 @@ func optionTemplates() []option {
 		{25, "time.precision.mode=connect"},
 		{12, "cdcd.exact.values=true; time.precision.mode="},
 		{4, "cdcd.topic.compaction=true; cdcd.topic.escape.names=true"},
+		{4, "cdcd.table.failure.handling.mode=mark"},
 		{20, "binary.handling.mode=<base64|base64-url-safe|hex>"},
 		{5, "enable.time.adjuster=false"},
 		{5, "unavailable.value.placeholder=<?|hex:00ff>"},

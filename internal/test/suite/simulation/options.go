@@ -156,6 +156,7 @@ func repairOptions() []option {
 		toggle("schedule", 10, property.Map{"cdcd.verify.interval.ms": fmt.Sprint(verifyInterval.Milliseconds())}, "hidden-write", "await-run"),
 		limit("deletes"), limit("writes"),
 		toggle("explained-deletes", 30, property.Map{"cdcd.repair.explained.deletes": "allow"}, "truncate"),
+		toggle("mark-failed", 20, property.Map{"cdcd.table.failure.handling.mode": "mark"}),
 		{"keep-keys", false, []value{{name: "off", weight: 9}, {name: "on", weight: 1, props: property.Map{"cdcd.repair.exclude.list": contractTable}}}},
 	}
 }

@@ -64,20 +64,18 @@ func testInit(t *testing.T, version mysqltest.Version) {
 	for _, table := range tables[:3] {
 		f.compareWithSelect(f.topic(name, table.name), table, "r")
 	}
-	// Types such as BOOL and REAL exist only in DDL. A keyless table must not get a compacted topic.
-	f.exec(tables[3].create(), "CREATE TABLE keyless AS SELECT 1 AS n")
+	f.exec(tables[3].create()) // types such as BOOL and REAL exist only in DDL
 	tables[3].fill(f, 1000)
 	for _, table := range tables {
 		f.exec(permissiveSQL, "UPDATE "+table.name+" SET v = 7")
 		f.compareWithSelect(f.topic(name, table.name), table, "u")
 	}
-	for table, want := range map[string]string{"loaded": "compact", "created": "compact", "keyless": "delete"} {
+	for table, want := range map[string]string{"loaded": "compact", "created": "compact"} {
 		if got := f.cleanupPolicy(f.topic(name, table)); got != want {
 			t.Errorf("the topic of %s has cleanup.policy=%s, want %s", table, got, want)
 		}
 	}
 
-	f.exec("DROP TABLE keyless")
 	for _, table := range tables {
 		table.damage(f, 1000)
 	}

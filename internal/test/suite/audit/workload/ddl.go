@@ -122,7 +122,7 @@ func (g *Generator) reloadDump(t *oracle.Table) *proposal {
 	}
 	last := []string{"DROP TEMPORARY TABLE dumped"}
 	if keys := keyDefinition.FindAllStringSubmatch(create, -1); keys != nil && !g.link.isParent(t) && g.Chance(40) {
-		create, traits = keyDefinition.ReplaceAllString(create, ""), traits|defersKey
+		create = keyDefinition.ReplaceAllString(create, "")
 		last = append(last, "ALTER TABLE "+name+" "+join(keys, func(match []string) string { return "ADD " + match[1] }))
 	}
 	return g.rehearse(t, s, s.run(append([]string{

@@ -16,7 +16,6 @@ const (
 	updates
 	deletes
 	dropsKeys // without row events
-	defersKey // the table gets its rows before its key
 )
 
 // effect describes what a proposal does to one table.

@@ -16,7 +16,6 @@ type checks = []oracle.Check
 
 var faults = []fault{
 	{"converted-labels", situation.convertsLabels, checks{oracle.Unrepaired, oracle.FailedRemedy}},
-	{"keyless-record", situation.suspendsKey, checks{oracle.Stop, oracle.FailedRemedy}},
 }
 
 // Faults returns the names of the known faults.
@@ -32,10 +31,4 @@ func (s situation) convertsLabels() bool {
 	return s.anyKept(func(old, c *sqlgen.Column) bool {
 		return isKind(old, "enum", "set") && old.DataType == c.DataType && old.Charset != c.Charset && old.HasFragileLabels()
 	})
-}
-
-// suspendsKey reports whether a topic with keys may get a record without one.
-func (s situation) suspendsKey() bool {
-	hadKey := s.before.KeyColumns() != nil || len(s.topic.Records()) > 0
-	return s.has(defersKey) || (s.Format == oracle.Init && hadKey && s.after.KeyColumns() == nil)
 }
