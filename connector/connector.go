@@ -117,7 +117,7 @@ func (c *Connector) flushSignal(ctx context.Context) error {
 	defer cancel()
 	switch err := c.deps.Store.Flush(minimum); {
 	case inSink && err != nil:
-		c.deps.Logger.Warn("cannot copy the state to raft before a response", zap.Error(err))
+		c.deps.Logger.Warn("cannot copy the state to raft before a response to a signal; the signal is stored in Kafka and still runs", zap.Error(err))
 		return nil
 	case err == nil, minimum.Err() == nil:
 		return err

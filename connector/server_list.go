@@ -83,7 +83,7 @@ func (r *runner) reportServer(address string) {
 		r.log.Warn("failing over to another server", zap.String("from", previous), zap.String("server", address))
 	}
 	for _, err := range r.selector.Problems {
-		r.log.Warn("a server of the list has a problem", zap.Error(err))
+		r.log.Warn("a server of the list has a problem; check that database server's settings and account, or remove it from the list", zap.Error(err))
 	}
 	r.status.update(func(st *Status) { st.Server, st.Standbys = address, nil })
 }

@@ -40,7 +40,7 @@ func (s *session) setPosition(ctx context.Context, last event.State, m *incremen
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err != nil:
-		s.log.Error("ignoring a signal with an unusable binlog position", zap.String("id", m.ID), zap.Error(err))
+		s.log.Error("ignoring a signal with an unusable binlog position; correct it, and send it with a new id", zap.String("id", m.ID), zap.Error(err))
 	default:
 		s.log.Warn("setting the binlog position from a signal", zap.String("id", m.ID), zap.Stringer("from", last.Position), zap.Stringer("to", found.Position))
 		if next, err = s.moveState(ctx, last, found); err != nil {

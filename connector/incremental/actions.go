@@ -159,7 +159,7 @@ func (e *Stream) applySignal(s signal.Signal) error {
 			e.moved = &MoveError{ID: s.ID, to: a}
 			return nil
 		}
-		e.log.Warn("ignoring a set-binlog-position signal that has no id or was already applied", zap.String("id", s.ID))
+		e.log.Warn("ignoring a set-binlog-position signal that has no id or was already applied; to apply it, send it with a new id", zap.String("id", s.ID))
 	case signal.Window: // nothing to do: handleWatermark processes these signals
 	}
 	return nil

@@ -180,11 +180,11 @@ func (b *Inbox) sendOnce(ctx context.Context, s signal.Signal) (dropped bool, er
 	select {
 	case <-durable: // even if ctx has ended too
 		if err := b.flush(ctx); err != nil {
-			return false, fmt.Errorf("%w: %w; check cdcd status before you send it again", ErrUnsettled, err)
+			return false, fmt.Errorf("%w: %w; it may still run, so check cdcd status before you send it again", ErrUnsettled, err)
 		}
 		return false, applyErr
 	default:
-		return false, fmt.Errorf("%w: %w; check cdcd status before you send it again", ErrUnsettled, context.Cause(ctx))
+		return false, fmt.Errorf("%w: %w; it may still run, so check cdcd status before you send it again", ErrUnsettled, context.Cause(ctx))
 	}
 }
 

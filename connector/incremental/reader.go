@@ -287,7 +287,7 @@ func checkBinlogEnd(end, read event.Position) error {
 	if read.File == "" || binlog.Reached(end.File, end.Offset, read) {
 		return nil
 	}
-	return fmt.Errorf("the binlog ends at %s:%d, before the stream's position", end.File, end.Offset)
+	return fmt.Errorf("the binlog ends at %s:%d, before the position that the connector has already read; the server may have been restored or its binlog reset", end.File, end.Offset)
 }
 
 // errCondition means that the server rejected a signal's filter.

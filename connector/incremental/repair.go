@@ -138,7 +138,7 @@ func (o repairOptions) newJob(r repair.Request, table *schema.Table) (*repairJob
 	case table == nil || table.ID != r.Table || !cfg.Filter.Table(r.Table):
 		return nil, errors.New("the table does not exist or is not captured; check its name and table.include.list")
 	case r.Version != 0 && r.Version != table.Version:
-		return nil, errors.New("its definition has changed during the verification; verify it again")
+		return nil, errors.New("the table's definition has changed during the verification; verify the table again")
 	case cfg.Snapshot.Select(r.Table) != "" && !r.DeleteOnly:
 		return nil, errors.New("a repair would bypass snapshot.select.statement.overrides; use cdcd snapshot --blocking instead")
 	}
@@ -173,7 +173,7 @@ func (o repairOptions) findOutput(r repair.Request) (string, error) {
 		case publish.SourceOf(c, r.Table) == nil:
 			return "", fmt.Errorf("contract %s does not publish the table", c.Topic)
 		case c.Stream || len(c.Sources) > 1:
-			return "", fmt.Errorf("contract %s is an event stream or has several tables", c.Topic)
+			return "", fmt.Errorf("contract %s is an event stream or has several tables, so its topic cannot be repaired by key", c.Topic)
 		default:
 			return c.Topic, nil
 		}

@@ -129,5 +129,5 @@ func (o repairOptions) planTombstone(t *schema.Table, topic string) (func(*forma
 			return func(b *format.Batch) error { return o.encoder.AppendTombstone(b, topic, branch.Key.Schema) }, nil
 		}
 	}
-	return nil, fmt.Errorf("the connector does not write its keys to topic %.249s", topic)
+	return nil, fmt.Errorf("the connector does not write this table's keys to topic %.249s, so it cannot delete them there", topic)
 }

@@ -70,7 +70,7 @@ func (j *repairJob) parseKeys(wholeFloats bool) (err error) {
 	var tuples [][]event.Value
 	for _, k := range j.request.Keys {
 		if n := len(k.Before); n != 0 && n != len(j.table.Columns) {
-			return fmt.Errorf("before has %d values for %d columns", n, len(j.table.Columns))
+			return fmt.Errorf("\"before\" in the repair request has %d values for %d columns of the table", n, len(j.table.Columns))
 		}
 		tuples = append(tuples, k.Tuples...)
 	}

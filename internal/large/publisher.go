@@ -161,7 +161,7 @@ func (p *Publisher) EndSession(cfg *config.Config, err error, progressed bool, s
 	if p.timeouts > maxTimeouts {
 		return w.timeoutError(err, stored)
 	}
-	timeout := errors.New("the Kafka transaction timed out in a session with large values")
+	timeout := errors.New("the Kafka transaction timed out while the connector was publishing large values; retrying")
 	if w.store != nil {
 		p.probeSize = w.lastSize
 		return storeError(timeout)
@@ -173,7 +173,7 @@ func (p *Publisher) EndSession(cfg *config.Config, err error, progressed bool, s
 func (w *writer) timeoutError(err error, stored event.Position) error {
 	value := fmt.Sprintf("a value of %d bytes for topic %s, after position %s", w.lastSize, w.lastTopic, stored)
 	if errors.Is(err, kafka.ErrOversize) {
-		return fmt.Errorf("%w; the time includes that for large values, such as %s", err, value)
+		return fmt.Errorf("%w; this includes the time to write large values, such as %s", err, value)
 	}
 	return target.Permanent(fmt.Errorf("%w: %s. Raise producer.override.transaction.timeout.ms or the client's Kafka quota, or exclude the column (last error: %s)",
 		errSlowValue, value, err.Error()))

@@ -149,7 +149,7 @@ func (c *checker) checkTable(ctx context.Context, t *schema.Table) error {
 		return nil
 	}
 	if t.Dropped {
-		return fmt.Errorf("the definition of %s is unknown", t.ID)
+		return fmt.Errorf("the definition of %s is unknown, so the signal's columns cannot be checked", t.ID)
 	}
 	published, err := c.describer.Published(&c.cfg, t)
 	for _, r := range references {
@@ -168,11 +168,11 @@ func (r reference) check(t *schema.Table, published layout.Published) error {
 	case i < 0 && r.mayBeString && !strings.EqualFold(r.column, "_rowid"): // the server's alias for an integer key
 		return nil
 	case i < 0, r.table != "" && r.table != t.ID.Name, r.database != "" && r.database != t.ID.Database:
-		return fmt.Errorf("the signal uses a name that is not a column of %s", t.ID) // it may be a value without quotes
+		return fmt.Errorf("the signal uses a name that is not a column of %s; check its spelling, and put string values in single quotes", t.ID) // it may be a value without quotes
 	// A snapshot's progress also counts the rows that an output omits, so a filter could test their
 	// values. Their key is allowed, because selecting a range of keys is the usual purpose of a filter.
 	case !slices.Contains(published.EveryRow, i) && (!slices.Contains(published.Unchanged, i) || !slices.Contains(t.Key, i)):
-		return fmt.Errorf("the connector does not publish column %s.%s unchanged for every row", t.ID, t.Columns[i].Name)
+		return fmt.Errorf("the connector does not publish column %s.%s unchanged for every row, so a signal that uses it could reveal hidden data", t.ID, t.Columns[i].Name)
 	}
 	return nil
 }

@@ -241,7 +241,7 @@ func (b *Batch) Value(i int) []byte {
 func (b *Batch) ReplaceKey(i int, key []byte, partition int32) error {
 	r, start := &b.Records[i], len(b.Data)
 	if r.flags&flagKeyLabels != 0 && !bytes.Equal(key, b.Key(i)) {
-		return errors.New("cannot write a key in an earlier encoding, because the key converter puts the schema id in a header")
+		return errors.New("cannot repair a record whose key has an earlier encoding, because the key converter puts the schema id in a header")
 	}
 	b.Data = append(append(b.Data, key...), b.Value(i)...)
 	r.Start, r.KeyLen, r.Pinned, r.PinnedTo = int32(start), int32(len(key)), true, partition

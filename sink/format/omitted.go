@@ -199,7 +199,7 @@ func unknownFieldValue(f *contract.Field) shape.Value {
 // its key, whose schema is s, with [Batch.ReplaceKey].
 func (enc *Encoder) AppendTombstone(b *Batch, topic string, s *shape.Schema) error {
 	if labels, err := compileLabels(enc.key, topic, s); labels != nil || err != nil {
-		return cmp.Or(err, errors.New("cannot write a tombstone without its delete, because the key converter puts the schema id in a header"))
+		return cmp.Or(err, errors.New("cannot write a tombstone for a key that has no row, because the key converter puts the schema id in a header"))
 	}
 	b.Records = append(b.Records, Record{Topic: enc.internTopic(topic), KeyLen: -1, ValueLen: -1, flags: flagTombstone})
 	return nil

@@ -167,5 +167,5 @@ func (c *Cursor) fetch(ctx context.Context, l topicLayout) error {
 	}
 	// An empty response does not prove that the rest was compacted. A new leader or a slow
 	// read from tiered storage causes one too.
-	return errors.New("fetch returned no records before the end of the partition")
+	return errors.New("the broker's fetch returned no records before the end of the partition, as can happen after a leader change or with slow tiered storage")
 }

@@ -106,7 +106,7 @@ func (d *entryDecoder) decode(e *entry, visit func(key, id string)) error {
 // decodeValues calls visit for each message of an entry. The metadata is nil unless it is in a batch.
 func (d *entryDecoder) decodeValues(e *entry, visit func(metadata protoMessage, value []byte) error) error {
 	if e.metadata.number(fieldChunks) > 1 {
-		return fmt.Errorf("entry %s is a chunk of a large message", e.id)
+		return fmt.Errorf("entry %s is a chunk of a large message, which cdcd cannot read back", e.id)
 	}
 	data, err := d.decompress(e)
 	if err != nil {

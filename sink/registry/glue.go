@@ -127,7 +127,7 @@ func (c *Client) awaitAvailable(ctx context.Context, s Schema, v glueVersion) er
 		case "AVAILABLE":
 			return false, nil
 		case "PENDING", "DELETING":
-			return true, fmt.Errorf("schema version %s has the status %s", v.SchemaVersionID, v.Status)
+			return true, fmt.Errorf("schema version %s has the status %s in AWS Glue, and is not available", v.SchemaVersionID, v.Status)
 		}
 		return false, c.refuse(s, "schema version %s has the status %.20q; relax the schema's compatibility in AWS Glue, and delete that version", v.SchemaVersionID, v.Status)
 	})

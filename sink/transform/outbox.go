@@ -122,7 +122,7 @@ func (t *outbox) Apply(c *Context, r *Record) (bool, error) {
 		return false, err
 	}
 	if route.Null() {
-		return false, rowerror.Mark(fmt.Errorf("route.by.field: column %s is NULL, so the event has no topic", t.routeBy))
+		return false, rowerror.Mark(fmt.Errorf("route.by.field: column %s is NULL, so the event has no topic; make the application set this column in every outbox row", t.routeBy))
 	}
 	r.Timestamp, r.Key = t.eventTime(r.Value, row), constantNode(shape.Plain(shape.String), shape.Value{})
 	if t.key != "" {

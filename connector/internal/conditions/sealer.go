@@ -73,7 +73,7 @@ func (s *Sealer) encrypt() (string, error) {
 	case s.Key.IsZero():
 		return "", errors.New("cannot encrypt the conditions; set cluster.secret")
 	case len(list) > maxBytes:
-		return "", fmt.Errorf("the snapshot conditions have %d bytes, which exceeds the limit of %d", len(list), maxBytes)
+		return "", fmt.Errorf("the snapshot conditions have %d bytes, which exceeds the limit of %d bytes; shorten them, or request fewer snapshots at a time", len(list), maxBytes)
 	}
 	return s.Key.SealText(s.Connector, string(list))
 }

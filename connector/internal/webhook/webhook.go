@@ -101,7 +101,7 @@ func (w *Channel) Send(ctx context.Context, kind string, n any) {
 		done(w.postWithRetries(ctx, kind, n))
 	}
 	if !w.Queue.add(ctx, post) {
-		done(fmt.Errorf("the HTTP notification queue is full: %d notifications are pending", maxPendingPosts))
+		done(fmt.Errorf("the HTTP notification queue is full: %d notifications are pending; check why the endpoint is slow or unreachable", maxPendingPosts))
 	}
 }
 

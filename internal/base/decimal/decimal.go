@@ -10,7 +10,7 @@ import (
 	"cdcd/schema"
 )
 
-var errDecimal = errors.New("the packed decimal contains invalid digits")
+var errDecimal = errors.New("a binary DECIMAL value contains invalid digits; the data is corrupt, or the column has another precision or scale")
 
 // MaxSmall is the precision up to which a decimal fits an int64.
 const MaxSmall = 18

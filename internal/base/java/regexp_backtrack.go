@@ -36,7 +36,7 @@ func compileBacktracker(pattern string) (*backtracker, error) {
 	if err != nil {
 		// Drop err, because it quotes the translated pattern and not the one that the user
 		// wrote.
-		return nil, errors.New("the pattern combines regular expression features in an unsupported way")
+		return nil, errors.New("the pattern combines regular expression features in an unsupported way; simplify it")
 	}
 	re.MatchTimeout = matchTimeout
 	return &backtracker{re}, nil

@@ -138,7 +138,7 @@ func (p *regexpParser) leaveNested() { p.depth-- }
 // limits the work during parsing, because the other size limits are checked only afterwards.
 func (p *regexpParser) countRanges(set runeSet) error {
 	if p.ranges += len(set); p.ranges > maxRanges {
-		return errors.New("expression too large: it contains too many character ranges")
+		return fmt.Errorf("expression too large: it contains more than %d character ranges; use fewer or smaller character classes", maxRanges)
 	}
 	return nil
 }

@@ -122,7 +122,7 @@ func (c Client) call(ctx context.Context, op operation, id string, in map[string
 		return op.decodeError(response, body, cfg.Region)
 	}
 	if body.Decode(out) != nil { // The decoder's error may quote the secret.
-		return errors.New("the response is incomplete, invalid or too large")
+		return errors.New("the response is incomplete, invalid or too large; check the endpoint and any proxy in front of it")
 	}
 	return nil
 }

@@ -75,7 +75,7 @@ func (s *store) uploadParts(ctx context.Context, key string, part *bytes.Buffer,
 	var parts []types.CompletedPart
 	for part.Len() > 0 {
 		if len(parts) == maxParts {
-			return fmt.Errorf("the object exceeds %d parts of %d bytes", maxParts, PartSize)
+			return fmt.Errorf("the object exceeds the upload limit of %d parts of %d bytes each", maxParts, PartSize)
 		}
 		number, content := int32(len(parts)+1), bytes.NewReader(part.Bytes())
 		out, err := s.client.UploadPart(ctx, &s3.UploadPartInput{

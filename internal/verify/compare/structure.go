@@ -109,7 +109,7 @@ func (o *Output) describeChangeTopic(s *structure) error {
 		return err
 	}
 	if len(s.value.fields) == 0 {
-		return errors.New("the record value contains no column")
+		return errors.New("the record value contains no column of the table, so it cannot be compared with a row")
 	}
 	for _, k := range upserts {
 		if err := s.checkUpsert(t, k, upserts[0]); err != nil {
@@ -147,7 +147,7 @@ func (s *structure) findTopic(upserts []change) error {
 		case len(k.Errors) > 0:
 			return k.Errors[0]
 		case k.Incomplete:
-			return errors.New("the transforms have too many conditions to analyze")
+			return errors.New("the connector's transforms have too many conditions to analyze, so cdcd cannot determine a row's expected record")
 		case routedByValue || k.Routes || len(s.topics) > 1:
 			return errRoutedByValue
 		case len(k.Branches) == 0 && k.op == event.Update:

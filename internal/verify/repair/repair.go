@@ -78,7 +78,7 @@ func (r *Request) Validate() error {
 		return errors.New("table and topic are required in a repair request")
 	}
 	if len(r.Keys) == 0 || len(r.Keys) > MaxKeys {
-		return fmt.Errorf("got %d keys, expected 1 to %d", len(r.Keys), MaxKeys)
+		return fmt.Errorf("the repair request has %d keys; want 1 to %d", len(r.Keys), MaxKeys)
 	}
 	for i, k := range r.Keys {
 		if len(k.Tuples) == 0 {
@@ -91,7 +91,7 @@ func (r *Request) Validate() error {
 			return fmt.Errorf("keys[%d]: the record has no key or a negative partition", i)
 		}
 		if len(k.Before) > 0 && r.Version == 0 {
-			return fmt.Errorf("keys[%d]: before requires the table's version", i)
+			return fmt.Errorf("keys[%d]: \"before\" requires the table's version in the repair request", i)
 		}
 	}
 	return nil

@@ -69,7 +69,7 @@ func (s *Sorter) readBlock(r *run, buf []byte) ([]byte, error) {
 	}
 	size := int64(binary.BigEndian.Uint32(header[:]))
 	if size == 0 || size > r.Size-blockHeader {
-		return nil, fmt.Errorf("invalid block length at byte %d", r.Start)
+		return nil, fmt.Errorf("the temporary file is corrupt: invalid block length at byte %d", r.Start)
 	}
 	buf = slices.Grow(buf[:0], int(size))[:size]
 	if _, err := s.file.ReadAt(buf, r.Start+blockHeader); err != nil {

@@ -234,7 +234,7 @@ func typedGetter(kind shape.Kind) function {
 		}
 		s := structSchema(&args[0])
 		if i := fieldIndex(s, args[1].bytes); i >= 0 && s.Fields[i].Schema.Kind != kind {
-			return value{}, fmt.Errorf("the field has the type %s, which does not match the getter method", s.Fields[i].Schema)
+			return value{}, fmt.Errorf("the field has the type %s, which does not match the getter method; use get(), or the getter for that type", s.Fields[i].Schema)
 		}
 		return f.readField(&args[0], args[1].bytes, false)
 	}
@@ -296,7 +296,7 @@ func schemaField(_ *frame, args []value) (value, error) {
 		return value{}, unsupportedFor(args...)
 	}
 	if s.Kind != shape.Struct {
-		return value{}, errors.New("the schema is not a struct schema")
+		return value{}, errors.New("cannot call field(): the schema is not a struct schema")
 	}
 	if i := fieldIndex(s, args[1].bytes); i >= 0 {
 		return value{class: classField, ref: &s.Fields[i]}, nil

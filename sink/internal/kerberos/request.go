@@ -32,7 +32,7 @@ func (l *Login) requestTicket(ctx context.Context, host string) (*messages.TGSRe
 	go func() {
 		var err error
 		if panics.Catch(func() { reply, err = l.exchange(ctx, host) }) != nil {
-			err = errors.New("cannot parse the reply of the KDC")
+			err = errors.New("cannot parse the reply of the KDC; check the kdc entries in krb5.conf and the KDC's log")
 		}
 		if err != nil && ctx.Err() == nil {
 			l.failedKDCs.Clear() // the remaining KDCs have failed too, so the next request tries all
@@ -116,7 +116,7 @@ func explainError(err error) error {
 	case e.RootCause == krberror.NetworkingError, strings.Contains(text, "KDC_ERR_SVC_UNAVAILABLE"):
 		return problem.Errorf("kerberos.unreachable", "cannot reach a KDC over TCP: %s", text)
 	case e.RootCause == krberror.EncodingError:
-		return errors.New("cannot parse the reply of the KDC") // the text may quote decrypted bytes
+		return errors.New("cannot parse the reply of the KDC; check the kdc entries in krb5.conf and the KDC's log") // the text may quote decrypted bytes
 	case strings.Contains(text, "KRB_AP_ERR_BADMATCH"), strings.Contains(e.Error(), "requesting for krbtgt/"):
 		fix = "check [domain_realm] in krb5.conf; the broker's realm must trust the principal's realm directly"
 	case strings.Contains(text, "KDC_ERR_CLIENT_REVOKED"):

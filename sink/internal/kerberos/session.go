@@ -30,7 +30,7 @@ func newSession(ticket *messages.TGSRep, confirm func()) (s *Session, first []by
 			first, err = token.Marshal()
 		}
 	}) != nil || err != nil {
-		return nil, nil, errors.New("the KDC issued a Kerberos ticket with an invalid session key")
+		return nil, nil, errors.New("the KDC issued a Kerberos ticket with an invalid session key; check the encryption types of the broker's principal")
 	}
 	return s, first, nil
 }
@@ -41,7 +41,7 @@ func (s *Session) Challenge(message []byte) (done bool, answer []byte, err error
 		return true, nil, nil
 	}
 	if panics.Catch(func() { answer, err = s.selectLayer(message) }) != nil || err != nil {
-		return false, nil, errors.New("cannot verify the broker's Kerberos response")
+		return false, nil, errors.New("cannot verify the broker's Kerberos response; check the broker's log and its GSSAPI settings")
 	}
 	s.answered = true
 	s.confirm()
