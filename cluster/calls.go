@@ -108,7 +108,7 @@ func call[In, Out any](ctx context.Context, c *rpcEndpoint, node, name string, i
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
 		text, _ := io.ReadAll(io.LimitReader(resp.Body, 200))
-		return a.Out, fmt.Errorf("node %s rejected the %s call and may be running a different cdcd version: %s", node, name, bytes.TrimSpace(text))
+		return a.Out, fmt.Errorf("node %s rejected the %s call and may be running a different cdcd version: %s; compare the releases in cdcd cluster status", node, name, bytes.TrimSpace(text))
 	}
 	if err := json.NewDecoder(io.LimitReader(resp.Body, maxResponseSize)).Decode(&a); err != nil {
 		return a.Out, fmt.Errorf("%w: read the response from node %s: %w", ErrOutcomeUnknown, node, err)

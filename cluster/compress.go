@@ -36,7 +36,7 @@ func newCompressor() (*compressor, error) {
 // hash.
 func (p *compressor) compressTable(t Table, stored func(offsets.Hash) bool) (offsets.Table, error) {
 	if len(t.Definition) > maxDefinition {
-		return offsets.Table{}, fmt.Errorf("%w: the definition of table version %d has %d bytes, more than %d",
+		return offsets.Table{}, fmt.Errorf("%w: the definition of table version %d has %d bytes, more than the limit of %d bytes",
 			offsets.ErrInvalid, t.Version, len(t.Definition), maxDefinition)
 	}
 	packed := offsets.Table{Version: t.Version, Hash: offsets.HashOf(t.Definition)}

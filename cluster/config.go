@@ -111,10 +111,10 @@ func (t Timing) withDefaults() Timing {
 
 func (t Timing) validate() error {
 	if t.Lease > t.Heartbeat || t.Heartbeat > t.Election {
-		return fmt.Errorf("invalid cluster timing: the timeouts must satisfy lease %s <= heartbeat %s <= election %s", t.Lease, t.Heartbeat, t.Election)
+		return fmt.Errorf("invalid cluster timing: the leader lease (%s) must not exceed the heartbeat timeout (%s), which must not exceed the election timeout (%s)", t.Lease, t.Heartbeat, t.Election)
 	}
 	if t.Beat >= t.Grant || t.Grant >= t.Silence {
-		return fmt.Errorf("invalid cluster timing: the durations must satisfy Timing.Beat %s < Timing.Grant %s < Timing.Silence %s", t.Beat, t.Grant, t.Silence)
+		return fmt.Errorf("invalid cluster timing: the heartbeat interval (%s) must be shorter than the time that a node may run without the leader (%s), which must be shorter than the failover timeout (%s)", t.Beat, t.Grant, t.Silence)
 	}
 	return nil
 }
@@ -143,7 +143,7 @@ func (c Config) validate() error {
 		}
 	}
 	if _, ok := c.Peers[c.NodeID]; len(c.Peers) > 0 && !ok {
-		errs = append(errs, fmt.Errorf("the peers do not include this node, %q", c.NodeID))
+		errs = append(errs, fmt.Errorf("the peers do not include this node, %q; add it to cluster.peers, or correct node.id", c.NodeID))
 	}
 	return errors.Join(append(errs, c.Timing.validate())...)
 }

@@ -88,7 +88,7 @@ func (n *Node) configureThroughOldLeader(ctx context.Context, c offsets.Configur
 func (n *Node) checkRevision(c offsets.Configure) (err error) {
 	n.Read(func(s *offsets.State) {
 		if revision := s.Revision(c.Connector); revision != c.Over {
-			err = fmt.Errorf("%w: connector %s has revision %d, not %d", offsets.ErrChanged, c.Connector, revision, c.Over)
+			err = fmt.Errorf("%w: the configuration of connector %s has revision %d, not %d", offsets.ErrChanged, c.Connector, revision, c.Over)
 		}
 	})
 	return err

@@ -85,7 +85,7 @@ func (n *Node) noLeaderError() error {
 	if n.raft.State() == raft.Shutdown {
 		return fmt.Errorf("%w: %w", ErrOutcomeUnknown, ErrClosed)
 	}
-	return fmt.Errorf("%w, and no leader is known", ErrNotLeader)
+	return fmt.Errorf("%w, and no leader is known; retry when a majority of the nodes is running and connected", ErrNotLeader)
 }
 
 // Apply sends a command to the leader, and waits until the leader has applied or rejected it.
@@ -123,7 +123,7 @@ type confirmRequest struct {
 // during the call. The check does not rely on clocks.
 func (n *Node) Confirm(ctx context.Context, connector string, g offsets.Generation) error {
 	if _, err := callLeader(ctx, n, "confirm", (*Node).serveConfirm, confirmRequest{connector, g, n.cfg.NodeID}); err != nil {
-		return fmt.Errorf("confirm with the leader that assignment %d of connector %s is current: %w", g, connector, err)
+		return fmt.Errorf("confirm with the leader that connector %s is still assigned to this node (assignment %d): %w", connector, g, err)
 	}
 	return nil
 }

@@ -161,7 +161,7 @@ func (n *Node) establishLeadership(ctx context.Context, term int) {
 	n.logger.Warn("cannot establish leadership; transferring it to another node", zap.Error(err))
 	err = n.awaitFuture(ctx, func() raft.Future { return n.raft.LeadershipTransfer() })
 	if err != nil && n.lead.isCurrent(term) && n.raft.State() == raft.Leader {
-		n.fail(fmt.Errorf("the leader could neither become ready nor transfer leadership: %w", err))
+		n.fail(fmt.Errorf("this node was elected leader, but could neither become ready nor transfer leadership: %w; restart it", err))
 	}
 }
 

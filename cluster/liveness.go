@@ -134,7 +134,7 @@ func (l *liveness) liveBootID(id string, now time.Time) (boot string, err error)
 	case n != nil && now.Sub(n.lastHeartbeat) < l.timing.Silence:
 		return n.boot, nil
 	case now.Sub(l.leaderSince) < l.timing.Silence:
-		return "", fmt.Errorf("%w: the new leader does not know yet whether node %s is live", ErrNotLeader, id)
+		return "", fmt.Errorf("%w: the new leader does not know yet whether node %s is live; retry in a few seconds", ErrNotLeader, id)
 	}
 	return "", nil
 }

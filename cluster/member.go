@@ -230,7 +230,7 @@ func (n *Node) committedMember(ctx context.Context, id string) (raft.Server, err
 		return s, err
 	}
 	if n.raft.CurrentTerm() != term {
-		return s, fmt.Errorf("%w: a leader election took place during the request", ErrNotLeader)
+		return s, fmt.Errorf("%w: a leader election took place during the request; retry it", ErrNotLeader)
 	}
 	return s, findErr
 }

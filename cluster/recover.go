@@ -129,11 +129,11 @@ func (r *Recovery) readMembership() (members []raft.Server, err error) {
 
 func (r *Recovery) checkKeptNodes(keep []string) error {
 	if !slices.Contains(keep, r.cfg.NodeID) {
-		return fmt.Errorf("the nodes to keep must include this node, %s", r.cfg.NodeID)
+		return fmt.Errorf("the nodes to keep must include this node, %s; add it to --keep", r.cfg.NodeID)
 	}
 	for _, id := range keep {
 		if !slices.ContainsFunc(r.Before, func(m Member) bool { return m.ID == id }) {
-			return fmt.Errorf("%w, according to this data directory: %s", ErrUnknownNode, id)
+			return fmt.Errorf("%w, according to this data directory: %s; correct --keep", ErrUnknownNode, id)
 		}
 	}
 	return nil

@@ -36,7 +36,7 @@ func (n *Node) serveRespond(ctx context.Context, d delivery) ([]byte, error) {
 	}
 	responder, ok := r.(Responder)
 	if !ok {
-		return nil, fmt.Errorf("node %s does not support connector requests", n.cfg.NodeID)
+		return nil, fmt.Errorf("node %s does not support connector requests; run the same cdcd release on all nodes", n.cfg.NodeID)
 	}
 	ctx, cancel := context.WithTimeout(ctx, deliverTimeout)
 	defer cancel()

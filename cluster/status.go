@@ -53,11 +53,11 @@ func (n *Node) CheckVoter() error {
 	case err != nil:
 		return err
 	case catchingUp || self.Suffrage != raft.Voter:
-		return errors.New("this node is not a voter yet")
+		return errors.New("this node is not a voter yet; it becomes one when it has caught up with the leader")
 	case n.raft.AppliedIndex()+maxPromotionLag < n.heartbeater.leaderApplied.Load():
 		return errors.New("this node is catching up with the raft log")
 	case n.heartbeater.grant.timeLeft() <= 0:
-		return errors.New("the leader has not acknowledged a recent heartbeat of this node")
+		return errors.New("the leader has not acknowledged a recent heartbeat of this node; if this persists, check the network between the nodes")
 	}
 	return nil
 }

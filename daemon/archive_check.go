@@ -136,7 +136,7 @@ func (r *runner) openProbeStore(ctx context.Context, url string) (objectstore.St
 // WriteProbe writes or removes the test object of examineWriting. Its errors are like ReadProbe's.
 func (r *runner) WriteProbe(ctx context.Context, url, key string, remove bool) error {
 	if !strings.HasPrefix(path.Base(key), probePrefix) {
-		return errors.New("the object key is not that of a test file")
+		return errors.New("the object key is not that of a test file; report this as a bug in cdcd")
 	}
 	store, err := r.openProbeStore(ctx, url)
 	if err != nil {

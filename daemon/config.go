@@ -124,7 +124,7 @@ func (c Config) validate() error {
 	address("http.listen", c.HTTP.Listen)
 	address("cluster.listen", c.Cluster.Listen)
 	if slices.ContainsFunc(slices.Collect(maps.Values(c.Cluster.Peers)), mayHaveCredentials) {
-		errs = append(errs, errors.New("cluster.peers has an address that is not host:port"))
+		errs = append(errs, errors.New("cluster.peers has an address that is not host:port; write only the host and port, without a scheme or credentials"))
 	}
 	if _, ok := c.Cluster.Peers[c.Node.ID]; len(c.Cluster.Peers) > 0 && !ok && !hasReference(c.Node.ID) {
 		errs = append(errs, fmt.Errorf("cluster.peers does not include this node, %q; add it, or correct node.id", c.Node.ID))

@@ -117,7 +117,7 @@ func (c *RemoteConnector) load(ctx context.Context) (appliedConnector, error) {
 	case err != nil:
 		return a, fmt.Errorf("load the configuration from the cluster: %w", err)
 	case stored.Config == nil:
-		return a, fmt.Errorf("%w: it was deleted, or the leader runs an older release", repair.ErrRejected)
+		return a, fmt.Errorf("%w: it was deleted, or the leader runs an older release; check cdcd status", repair.ErrRejected)
 	case c.sealed != nil && !bytes.Equal(stored.Config, c.sealed):
 		return a, fmt.Errorf("%w: its configuration has changed; verify it again", repair.ErrRejected)
 	}

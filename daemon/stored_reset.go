@@ -56,7 +56,7 @@ func (sc *StoredConnector) Apply(ctx context.Context, plan connector.ResetPlan) 
 	}
 	// A starting connector loads its state before it fences this session, so it may have missed the plan.
 	if now, err = sc.loadFromRaft(ctx); err != nil {
-		return fmt.Errorf("the change is stored, but the connector may have been resumed without it: %w", err)
+		return fmt.Errorf("the change is stored, but the connector may have been resumed without it: %w; check its state with cdcd status", err)
 	}
 	if now.Generation != sc.generation {
 		return fmt.Errorf("%w: connector %s was resumed during the change, and may have started with its old state; stop it and repeat the command", connector.ErrNoReset, sc.Name())

@@ -90,13 +90,13 @@ func (s *State) Owns(node, name string, g Generation) error {
 	conn := s.lookupConnector(name)
 	switch p := conn.placement; {
 	case g < conn.currentGeneration():
-		return fmt.Errorf("%w: the request is for assignment generation %d of connector %s, but the current generation is %d", ErrStaleGeneration, g, name, conn.currentGeneration())
+		return fmt.Errorf("%w: the cluster ignores a request that a node sent for connector %s before that (assignment %d, now %d)", ErrStaleGeneration, name, g, conn.currentGeneration())
 	case p.Generation == 0:
 		return nil
 	case g > p.Generation:
-		return fmt.Errorf("%w: the request is for assignment generation %d of connector %s, but the current generation is %d", ErrNotPlaced, g, name, p.Generation)
+		return fmt.Errorf("%w: the cluster ignores a request for connector %s from an assignment that it has not recorded (assignment %d, latest %d)", ErrNotPlaced, name, g, p.Generation)
 	case p.Node != "" && p.Node != node:
-		return fmt.Errorf("%w: assignment generation %d of connector %s belongs to node %s", ErrNotPlaced, g, name, p.Node)
+		return fmt.Errorf("%w: connector %s is assigned to node %s (assignment %d)", ErrNotPlaced, name, p.Node, g)
 	}
 	return nil
 }
@@ -110,7 +110,7 @@ func (s *State) openSession(c Session) error {
 		return nil
 	}
 	if c.ID <= known.ID {
-		return fmt.Errorf("%w: request is from session %d of connector %s, current session is %d", ErrStaleSession, c.ID, c.Connector, known.ID)
+		return fmt.Errorf("%w: connector %s has started again, so the cluster ignores its earlier run (run %d, now %d)", ErrStaleSession, c.Connector, c.ID, known.ID)
 	}
 	s.ensureConnector(c.Connector).session = c
 	return nil
@@ -122,9 +122,9 @@ func (s *State) ownedConnector(name string, session SessionID) (*connector, erro
 	conn := s.lookupConnector(name)
 	switch known := conn.session.ID; {
 	case session == 0 || session > known:
-		return nil, fmt.Errorf("%w: request is from session %d of connector %s, current session is %d", ErrNoSession, session, name, known)
+		return nil, fmt.Errorf("%w: the cluster ignores a request from a run of connector %s whose start it has not recorded (run %d, latest %d)", ErrNoSession, name, session, known)
 	case session < known:
-		return nil, fmt.Errorf("%w: request is from session %d of connector %s, current session is %d on node %s", ErrStaleSession, session, name, known, conn.session.Node)
+		return nil, fmt.Errorf("%w: connector %s has started again on node %s, so the cluster ignores its earlier run (run %d, now %d)", ErrStaleSession, name, conn.session.Node, session, known)
 	}
 	return conn, nil
 }
@@ -145,7 +145,7 @@ func (s *State) mirrorOne(e Entry) error {
 		return err
 	}
 	if e.Offset.N < conn.offset.N {
-		return fmt.Errorf("%w: request is for commit %d of connector %s, stored offset is from commit %d", ErrStaleOffset, e.Offset.N, e.Connector, conn.offset.N)
+		return fmt.Errorf("%w: the cluster ignores an older offset of connector %s (commit %d, stored %d)", ErrStaleOffset, e.Connector, e.Offset.N, conn.offset.N)
 	}
 	conn.offset, conn.writer = normalizeOffset(e.Offset), conn.session
 	conn.marks.Apply(mark.Update{Ends: e.Ends})

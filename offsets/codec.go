@@ -195,7 +195,7 @@ func decodeFrame(frame []byte) (kind, []byte, error) {
 	case version >= frameCompressed:
 		size, err := s2.DecodedLen(body)
 		if err == nil && size > maxBody {
-			err = fmt.Errorf("decompressed size of %d bytes exceeds the limit", size)
+			err = fmt.Errorf("decompressed size of %d bytes exceeds the limit of %d bytes", size, maxBody)
 		}
 		if err == nil {
 			body, err = s2.Decode(nil, body)

@@ -223,7 +223,7 @@ type Truncate struct {
 
 func (c PutConnector) validate() error {
 	if n := len(c.Config); n == 0 || n > MaxEntry {
-		return fmt.Errorf("%w: the configuration of connector %s has %d bytes, must have 1 to %d", ErrInvalid, c.Connector, n, MaxEntry)
+		return fmt.Errorf("%w: the configuration of connector %s has %d bytes, must have 1 to %d bytes", ErrInvalid, c.Connector, n, MaxEntry)
 	}
 	if c.File != nil {
 		if err := checkName("file", c.File.Name); err != nil {
@@ -250,7 +250,7 @@ func (c Place) validate() error {
 			return err
 		}
 		if m.Generation == 0 {
-			return fmt.Errorf("%w: the assignment generation of connector %s must not be 0", ErrInvalid, m.Connector)
+			return fmt.Errorf("%w: the move of connector %s has no assignment number; report this as a bug in cdcd", ErrInvalid, m.Connector)
 		}
 		if m.Node == "" {
 			continue
@@ -277,7 +277,7 @@ func (c RemoveNode) validate() error { return checkName("node", c.Node) }
 
 func (c Session) validate() error {
 	if c.ID == 0 {
-		return fmt.Errorf("%w: the session id of connector %s must not be 0", ErrInvalid, c.Connector)
+		return fmt.Errorf("%w: the start of connector %s has no run number; report this as a bug in cdcd", ErrInvalid, c.Connector)
 	}
 	if err := checkName("connector", c.Connector); err != nil {
 		return err
@@ -301,12 +301,12 @@ func (c PutTables) validate() error {
 	size := 0
 	for _, t := range c.Tables {
 		if t.Hash == (Hash{}) {
-			return fmt.Errorf("%w: table version %d of connector %s has no hash", ErrInvalid, t.Version, c.Connector)
+			return fmt.Errorf("%w: table version %d of connector %s has no hash; report this as a bug in cdcd", ErrInvalid, t.Version, c.Connector)
 		}
 		size += t.Size()
 	}
 	if size > MaxEntry {
-		return fmt.Errorf("%w: %d bytes of table definitions for connector %s exceed the limit of %d", ErrInvalid, size, c.Connector, MaxEntry)
+		return fmt.Errorf("%w: %d bytes of table definitions for connector %s exceed the limit of %d bytes", ErrInvalid, size, c.Connector, MaxEntry)
 	}
 	return checkName("connector", c.Connector)
 }
@@ -317,7 +317,7 @@ func (c Truncate) validate() error { return checkName("connector", c.Connector) 
 // for one connector would not be idempotent.
 func checkUniqueName(seen map[string]bool, name string) error {
 	if seen[name] {
-		return fmt.Errorf("%w: connector %s is listed twice", ErrInvalid, name)
+		return fmt.Errorf("%w: connector %s is listed twice; report this as a bug in cdcd", ErrInvalid, name)
 	}
 	seen[name] = true
 	return checkName("connector", name)

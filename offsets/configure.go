@@ -56,7 +56,7 @@ func (c NoteTopics) validate() error {
 		size += len(topic)
 	}
 	if size > MaxEntry {
-		return fmt.Errorf("%w: %d bytes of topic names for connector %s exceed the limit of %d", ErrInvalid, size, c.Connector, MaxEntry)
+		return fmt.Errorf("%w: %d bytes of topic names for connector %s exceed the limit of %d bytes", ErrInvalid, size, c.Connector, MaxEntry)
 	}
 	return checkName("connector", c.Connector)
 }
@@ -67,7 +67,7 @@ func (s *State) applyConfigure(c Configure) error {
 		return nil // a retried command or an unchanged configuration
 	}
 	if known.revision != c.Over || (known.config == nil) != (c.Over == 0) {
-		return fmt.Errorf("%w: expected revision %d of connector %s, current revision is %d", ErrChanged, c.Over, c.Connector, known.revision)
+		return fmt.Errorf("%w: the change is based on revision %d of the configuration of connector %s, but the current revision is %d", ErrChanged, c.Over, c.Connector, known.revision)
 	}
 	fresh := known.config == nil
 	if err := s.putConnector(PutConnector{Connector: c.Connector, Config: c.Config}); err != nil {

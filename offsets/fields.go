@@ -101,7 +101,7 @@ func Project(o Offset, l Level) (_ Offset, err error) {
 			err = fmt.Errorf("%w: the connector's state requires release %s; upgrade all nodes, then run: cdcd cluster finalize", ErrLevel, r.level.Release())
 		}
 		if r.rowData {
-			err = fmt.Errorf("%w: the connector's state contains row values", ErrInvalid)
+			err = fmt.Errorf("%w: the connector's state contains row values, which the raft log must not store; report this as a bug in cdcd", ErrInvalid)
 		}
 		return r.level > l
 	})

@@ -42,7 +42,7 @@ type SetLevel struct {
 
 func (c SetLevel) validate() error {
 	if c.Level <= Level1 || c.Level > Newest {
-		return fmt.Errorf("%w: cannot raise the cluster's storage format to level %d", ErrInvalid, c.Level)
+		return fmt.Errorf("%w: cannot raise the cluster's storage format to level %d, which this release does not support; run the same cdcd release on all nodes", ErrInvalid, c.Level)
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ type UpdateMarks struct {
 
 func (c UpdateMarks) validate() error {
 	if n := c.Update.Len(); n > mark.MaxEntries {
-		return fmt.Errorf("%w: %d marks of connector %s exceed the limit of %d per command", ErrInvalid, n, c.Connector, mark.MaxEntries)
+		return fmt.Errorf("%w: %d marks of connector %s exceed the limit of %d per command; report this as a bug in cdcd", ErrInvalid, n, c.Connector, mark.MaxEntries)
 	}
 	return checkName("connector", c.Connector)
 }

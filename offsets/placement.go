@@ -52,7 +52,7 @@ func (s *State) applyMove(m Move) error {
 		return nil
 	}
 	if known := conn.currentGeneration(); m.Generation != known+1 {
-		return fmt.Errorf("%w: got assignment generation %d, expected %d", ErrPlacedBefore, m.Generation, known+1)
+		return fmt.Errorf("%w: the cluster ignores an outdated move (assignment %d, expected %d)", ErrPlacedBefore, m.Generation, known+1)
 	}
 	next := Placement{Generation: m.Generation, Node: m.Node}
 	if m.HandOver {

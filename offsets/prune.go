@@ -31,7 +31,7 @@ func (s *State) pruneTables(c PruneTables) error {
 		return err
 	}
 	if stored := TableVersion(conn.offset.Schema); stored != 0 && stored < c.Floor {
-		return fmt.Errorf("%w: the offset of connector %s needs table version %d", ErrChanged, c.Connector, stored)
+		return fmt.Errorf("%w: the offset of connector %s needs table version %d, so that version cannot be pruned", ErrChanged, c.Connector, stored)
 	}
 	if end, _ := conn.searchTable(Table{Version: c.Floor + 1}); end != c.Entries {
 		return nil

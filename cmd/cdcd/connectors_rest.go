@@ -229,7 +229,7 @@ func (n nodeClient) validateConnector(ctx context.Context, f configfile.Connecto
 		}
 	}
 	if err := json.Unmarshal(text, &found); err != nil {
-		return fmt.Errorf("cannot parse the validation response: %w", err)
+		return fmt.Errorf("cannot parse the validation response: %w; check that the URL leads to a cdcd node", err)
 	}
 	var errs []error
 	for _, c := range found.Configs {

@@ -23,7 +23,7 @@ import (
 func fetchVerifications(cmd *cobra.Command, n nodeClient, name string) (list status.VerificationList, _ error) {
 	err := n.doJSON(cmd.Context(), http.MethodGet, connectorPath(name, "verifications"), nil, &list)
 	if isUnknownRoute(err) {
-		err = fmt.Errorf("%w (verifications in the daemon need cdcd 0.4)", err)
+		err = fmt.Errorf("%w (verifications in the daemon need cdcd 0.4); upgrade the node", err)
 	}
 	return list, err
 }

@@ -98,7 +98,7 @@ func (f *snapshotFlags) validate(cmd *cobra.Command, args []string) error {
 		case database == "" || table == "":
 			return fmt.Errorf("table %q must have the form database.table", name)
 		case f.blocking && f.where != "" && strings.Contains(table, "."):
-			return fmt.Errorf("the database of table %q is ambiguous; omit --blocking or --where", name)
+			return fmt.Errorf("the database of table %q is ambiguous, because the name has several dots; omit --blocking or --where", name)
 		}
 	}
 	return nil

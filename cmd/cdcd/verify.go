@@ -207,7 +207,7 @@ func (v *verifier) selectConnectors(ctx context.Context, node daemon.NodeAPI, cl
 	defer cancel()
 	var err error
 	if v.view, err = fetchLeaderView(ctx, node, client); err != nil {
-		return nil, fmt.Errorf("the daemon must be running: list the connectors: %w", err)
+		return nil, fmt.Errorf("cannot list the connectors: %w; the daemon must be running to verify topics", err)
 	}
 	names := slices.Sorted(maps.Keys(v.view.Connectors))
 	switch {

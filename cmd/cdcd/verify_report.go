@@ -52,19 +52,19 @@ func (d *verifyDocument) conclude(failure error) error {
 		reports = append(reports, c.Report)
 	}
 	if d.ExitCode = verify.ExitCode(reports...); d.ExitCode == verify.ExitFailed {
-		failure = cmp.Or(failure, errors.New("a requested table was skipped, or there was nothing to compare"))
+		failure = cmp.Or(failure, errors.New("a requested table was skipped, or there was nothing to compare; check the table names and the reasons in the report"))
 	}
 	switch marked := slices.IndexFunc(reports, (*verify.Report).LeavesMarks); {
 	case failure != nil:
 		d.ExitCode, d.Error = verify.ExitFailed, failure.Error()
 	case d.ExitCode == verify.ExitDifferent:
-		failure = errors.New("the topics differ from the tables")
+		failure = errors.New("the topics differ from the tables; the report lists the differences, and docs/guides/verify.md explains the repair")
 	case d.ExitCode == verify.ExitUnknown && marked >= 0:
 		failure = fmt.Errorf("no difference was found, but some marks remain; %s shows these suspect topics", message.Command("marks list", "", reports[marked].Connector))
 	case d.ExitCode == verify.ExitUnknown:
 		failure = errors.New("no difference was found, but some keys or tables cannot be compared; the report gives the reasons")
 	case d.ExitCode == verify.ExitOutdated:
-		failure = errors.New("some records were written before an ALTER TABLE; all others match")
+		failure = errors.New("some records were written before an ALTER TABLE, and differ only in the altered columns; all others match")
 	default:
 		return nil
 	}

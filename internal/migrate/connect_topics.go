@@ -116,7 +116,7 @@ func (t connectTopic) readStatus(ctx context.Context, name string) (connector, t
 		switch s.deleted = len(r.Value) == 0; {
 		case s.deleted:
 		case !decodePayload(r.Value, s):
-			return fmt.Errorf("cannot parse the status topic's record in partition %d at offset %d", partition, r.Offset)
+			return fmt.Errorf("cannot parse the status topic's record in partition %d at offset %d; check status.storage.topic in the --worker file", partition, r.Offset)
 		case s.State == running:
 			s.started = r.Timestamp
 		}

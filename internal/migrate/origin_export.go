@@ -157,7 +157,7 @@ func (m *exportOrigin) checkStatus(context.Context) error {
 // setState accepts only the stop that planStop has verified.
 func (m *exportOrigin) setState(_ context.Context, state string) error {
 	if state != stopped {
-		return fmt.Errorf("--from-file cannot change the state to %s", state)
+		return fmt.Errorf("--from-file cannot change the state to %s, because it does not contact Kafka Connect; change the connector's state there", state)
 	}
 	return nil
 }

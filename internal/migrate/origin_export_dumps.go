@@ -34,7 +34,7 @@ func (m *exportOrigin) checkConnections(ctx context.Context) error {
 			return err
 		}
 		if !m.Apply || time.Now().After(deadline) || m.committed.After(committed) {
-			return fmt.Errorf("the connector may still run on Kafka Connect, because %s", reason)
+			return fmt.Errorf("cannot move yet: the connector may still run on Kafka Connect, because %s", reason)
 		}
 		m.note(Step, "waiting for the connector to disconnect, because %s", reason)
 		if err = retry.Sleep(ctx, 5*pollInterval); err == nil && m.mayHaveTask() {

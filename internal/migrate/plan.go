@@ -170,7 +170,7 @@ func (m *move) openDatabase(ctx context.Context) error {
 	}
 	m.resolveSecrets(props)
 	if !cfg.Snapshot.Streams() {
-		return errors.New("this snapshot.mode does not stream, so there is no position to move")
+		return errors.New("this snapshot.mode does not stream, so there is no position to move; create the connector on the other side instead")
 	}
 	if m.db, err = dialDatabase(ctx, cfg); err != nil || !m.Apply {
 		return err

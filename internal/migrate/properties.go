@@ -48,7 +48,7 @@ func ReadWorker(path string) (property.Map, error) {
 
 func checkClass(props property.Map) error {
 	if name := connectorType(props["connector.class"]); name != "MySql" && name != "MariaDb" {
-		return fmt.Errorf("%s is not Debezium's MySQL or MariaDB connector", props["connector.class"])
+		return fmt.Errorf("connector.class %s is not Debezium's MySQL or MariaDB connector, so it cannot move", props["connector.class"])
 	}
 	return nil
 }

@@ -129,7 +129,7 @@ func (s *side) waitFor(ctx context.Context, goal string, done func(status) (bool
 			}
 		}
 		if time.Now().After(deadline) {
-			return errors.Join(fmt.Errorf("the connector on %s did not %s within %s (--timeout)", s.label, goal, s.timeout), err)
+			return errors.Join(fmt.Errorf("the connector on %s did not %s within %s (--timeout); check its status there, or raise the timeout", s.label, goal, s.timeout), err)
 		}
 		if err := retry.Sleep(ctx, pollInterval); err != nil {
 			return err

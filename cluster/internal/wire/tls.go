@@ -49,7 +49,7 @@ func (t TLS) readFiles() (*keyMaterial, error) {
 	var pem [3][]byte
 	for i, path := range []string{t.CA, t.Cert, t.Key} {
 		if path == "" {
-			return nil, errors.New("the CA, certificate and key files must all be set")
+			return nil, errors.New("the CA, certificate and key files must all be set in cluster.tls")
 		}
 		var err error
 		if pem[i], err = textfile.Read(path); err != nil {

@@ -171,9 +171,9 @@ type ClearRequest struct {
 func (r ClearRequest) Validate() error {
 	switch {
 	case r.By != ByDismissal && r.By != ByVerification:
-		return fmt.Errorf(`"by" must be %q or %q`, ByDismissal, ByVerification)
+		return fmt.Errorf(`the request field "by" must be %q or %q`, ByDismissal, ByVerification)
 	case r.By == ByVerification && len(r.Outputs) == 0:
-		return errors.New(`a verification must list its "outputs"`)
+		return errors.New(`the request field "outputs" is required if "by" is "verification"; list the verified tables in it`)
 	case r.Reason != "" && !slices.Contains(mark.Reasons(), r.Reason):
 		return fmt.Errorf("unknown reason %.40q; use one of %v", r.Reason, mark.Reasons())
 	}

@@ -109,7 +109,7 @@ type VerifyRequest struct {
 // Validate returns an error if the request is too large.
 func (r VerifyRequest) Validate() error {
 	if len(r.Tables) > MaxRequestedOutputs {
-		return fmt.Errorf("got %d tables, expected at most %d; omit them to select all", len(r.Tables), MaxRequestedOutputs)
+		return fmt.Errorf("the request lists %d tables, but the limit is %d; omit them to select all", len(r.Tables), MaxRequestedOutputs)
 	}
 	return nil
 }
@@ -135,7 +135,7 @@ type Approval struct {
 // Validate returns an error if a field is invalid or missing.
 func (r ApproveRequest) Validate() error {
 	if len(r.Repairs) == 0 || len(r.Repairs) > MaxRequestedOutputs {
-		return fmt.Errorf(`got %d "repairs", expected 1 to %d`, len(r.Repairs), MaxRequestedOutputs)
+		return fmt.Errorf(`the request field "repairs" has %d entries, but must have 1 to %d`, len(r.Repairs), MaxRequestedOutputs)
 	}
 	for _, a := range r.Repairs {
 		if a.Output.Table.Name == "" || a.Deletes < 0 || (a.Writes != nil && *a.Writes < 0) {
