@@ -85,7 +85,7 @@ func (h *header) isArtificial() bool { return h.Flags&flagArtificial != 0 }
 // parse reads the header of raw, a whole event.
 func (h *header) parse(raw []byte) error {
 	if len(raw) < headerSize {
-		return fmt.Errorf("event of %d bytes is shorter than its header", len(raw))
+		return fmt.Errorf("event of %d bytes is shorter than its header; the binlog or the connection is corrupt", len(raw))
 	}
 	h.Timestamp = binary.LittleEndian.Uint32(raw)
 	h.Type = eventType(raw[4])
@@ -94,7 +94,7 @@ func (h *header) parse(raw []byte) error {
 	h.LogPos = binary.LittleEndian.Uint32(raw[13:])
 	h.Flags = binary.LittleEndian.Uint16(raw[17:])
 	if int64(h.Size) != int64(len(raw)) {
-		return fmt.Errorf("event of type %d has size %d in its header, but %d bytes were received", h.Type, h.Size, len(raw))
+		return fmt.Errorf("event of type %d has size %d in its header, but %d bytes were received; the binlog or the connection is corrupt", h.Type, h.Size, len(raw))
 	}
 	return nil
 }

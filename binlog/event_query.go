@@ -89,7 +89,7 @@ func inflateMaria(b []byte, limit int) ([]byte, error) {
 		size = size<<8 | int(c)
 	}
 	if size > limit {
-		return nil, fmt.Errorf("decompressed size of %d bytes exceeds the limit of %d", size, limit)
+		return nil, fmt.Errorf("decompressed size of %d bytes exceeds the limit of %d bytes for a compressed binlog event", size, limit)
 	}
 	z, err := zlib.NewReader(bytes.NewReader(b[1+n:]))
 	if err != nil {
@@ -97,7 +97,7 @@ func inflateMaria(b []byte, limit int) ([]byte, error) {
 	}
 	out, err := readSized(z, nil, size)
 	if extra, end := io.CopyN(io.Discard, z, 1); err != nil || extra > 0 || !errors.Is(end, io.EOF) {
-		return nil, errors.New("decompressed data does not match its declared length")
+		return nil, errors.New("decompressed data does not match its declared length; the binlog is corrupt or cdcd has a bug: check this position with mysqlbinlog")
 	}
 	return out, nil
 }
@@ -151,7 +151,7 @@ func toUTF8(collation uint16, text string) (string, error) {
 	}
 	name, ok := schema.CollationCharset(uint64(collation))
 	if !ok {
-		return "", fmt.Errorf("statement has an unknown character set: collation id %d", collation)
+		return "", fmt.Errorf("statement has an unknown character set: collation id %d; upgrade cdcd, or report the id and the server's version", collation)
 	}
 	if name == "binary" {
 		return text, nil

@@ -154,5 +154,5 @@ func updatedDatabases(f *fields.Reader) []byte {
 
 // errCharset returns the error for a statement whose character set cannot be determined.
 func (v *statusVars) errCharset() error {
-	return fmt.Errorf("cannot determine the statement's character set: parsing stopped at unknown status variable %d", v.unknown)
+	return fmt.Errorf("cannot determine the statement's character set: parsing stopped at unknown status variable %d; upgrade cdcd, or report it with the server's version", v.unknown)
 }

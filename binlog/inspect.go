@@ -106,7 +106,7 @@ func readMariaDBGTIDs(ctx context.Context, query queryFunc, firstFile string) (p
 func queryRow(ctx context.Context, query queryFunc, expressions ...string) ([]sql.NullString, error) {
 	rows, err := query(ctx, "SELECT "+strings.Join(expressions, ", "))
 	if err != nil || len(rows) != 1 || len(rows[0]) != len(expressions) {
-		return nil, cmp.Or(err, errors.New("cannot parse the server's GTID variables"))
+		return nil, cmp.Or(err, errors.New("cannot parse the server's GTID variables; bypass any SQL proxy, or report a bug"))
 	}
 	for i, cell := range rows[0] {
 		rows[0][i].String = strings.ReplaceAll(cell.String, "\n", "")
@@ -170,7 +170,7 @@ func listBinlogFiles(ctx context.Context, query queryFunc) ([]listedFile, error)
 	files := make([]listedFile, len(rows))
 	for i, row := range rows {
 		if len(row) < 2 {
-			return nil, errors.New("cannot parse the result of SHOW BINARY LOGS")
+			return nil, errors.New("cannot parse the result of SHOW BINARY LOGS; bypass any SQL proxy, or report a bug")
 		}
 		files[i] = listedFile{name: row[0].String, encrypted: len(row) > 2 && row[2].String == "Yes"}
 		if files[i].size, err = strconv.ParseUint(row[1].String, 10, 64); err != nil {

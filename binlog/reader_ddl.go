@@ -49,7 +49,7 @@ func (r *reader) onDDL(h *header, start uint64, d schema.DDL, s dbSession, targe
 		r.noteIsolated(d, changes)
 	}
 	if len(changes) > 0 && r.xa.current != nil {
-		return errors.New("unexpected DDL in an XA branch of the binlog")
+		return errors.New("unexpected DDL in an XA branch of the binlog; the binlog is corrupt or cdcd has a bug: check this position with mysqlbinlog")
 	}
 	if parts := r.ddlParts(d); len(changes)+len(parts) > 0 {
 		r.yieldOrBuffer(event.DDL{Meta: r.eventMeta(h, start), Database: d.Database, Text: d.Statement, Changes: changes, Parts: parts})

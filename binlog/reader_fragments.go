@@ -31,7 +31,7 @@ func (r *reader) onFragment(start uint64, body []byte) error {
 	if number == 1 && r.fragments == nil && flags&sizeFollows != 0 {
 		size := f.U64()
 		if size < headerSize || size > math.MaxUint32 {
-			return fmt.Errorf("%w: the first fragment declares an invalid event size of %d", errFragments, size)
+			return fmt.Errorf("%w: the first fragment declares an invalid event size of %d bytes", errFragments, size)
 		}
 		r.fragments = &fragmentedEvent{count: count, size: int(size), start: start}
 	}

@@ -61,7 +61,7 @@ func (r *reader) onPayload(_ *header, start uint64, body []byte) error {
 		}
 		p.in = p.z
 	default:
-		return fmt.Errorf("compressed transaction: unknown compression algorithm %d", algorithm)
+		return fmt.Errorf("compressed transaction: unknown compression algorithm %d; cdcd supports only zstd, so upgrade cdcd or report a bug", algorithm)
 	}
 	r.payload = p
 	return nil
@@ -111,7 +111,7 @@ func (r *reader) stepPayload(ctx context.Context) error {
 		return r.failAt(p.start, err)
 	}
 	if !h.Type.insidePayload() {
-		return r.failAt(p.start, fmt.Errorf("compressed transaction contains an unexpected event of type %d", h.Type))
+		return r.failAt(p.start, fmt.Errorf("compressed transaction contains an unexpected event of type %d; the binlog is corrupt or cdcd has a bug: check this position with mysqlbinlog", h.Type))
 	}
 	if err := r.handleEvent(h, p.start, raw[headerSize:]); err != nil {
 		return r.handleEventError(ctx, err, p.start, raw[headerSize:])
@@ -137,7 +137,7 @@ func (p *payloadStream) next() ([]byte, error) {
 	}
 	size := uint64(binary.LittleEndian.Uint32(head[9:]))
 	if size < headerSize || size > p.max {
-		return nil, fmt.Errorf("compressed transaction contains an event with invalid size %d", size)
+		return nil, fmt.Errorf("compressed transaction contains an event with invalid size %d bytes; the binlog is corrupt or cdcd has a bug: check this position with mysqlbinlog", size)
 	}
 	raw, err := readSized(p.in, head[:], int(size))
 	if err != nil {
@@ -147,7 +147,7 @@ func (p *payloadStream) next() ([]byte, error) {
 }
 
 // errDamagedPayload replaces all decoder errors, because their messages may contain row data.
-var errDamagedPayload = errors.New("cannot decompress transaction: the data is truncated or corrupt")
+var errDamagedPayload = errors.New("cannot decompress transaction: the data is truncated or corrupt; check this position with mysqlbinlog")
 
 func (p *payloadStream) close() {
 	if p.z != nil {

@@ -179,7 +179,7 @@ func (r *reader) onRows(h *header, start uint64, body []byte) error {
 		return nil
 	}
 	if !r.inTxn && r.xa.current == nil {
-		return fmt.Errorf("table %s: rows outside of a transaction", b.id)
+		return fmt.Errorf("table %s: rows outside of a transaction; the binlog is corrupt or cdcd has a bug: check this position with mysqlbinlog", b.id)
 	}
 	if b.mayLackImages && rowsEvents[h.Type].op == event.Delete {
 		r.warnEmptyImages(held)

@@ -26,7 +26,7 @@ func (r *reader) onGTID(h *header, start uint64, body []byte) error {
 		return fmt.Errorf("the binlog was not written by a %s server: GTID %s; check connector.class", r.cfg.flavor, g.gtid)
 	}
 	if r.inTxn || r.xa.current != nil {
-		return fmt.Errorf("a transaction begins before the end of the previous one, which began at %s:%d", r.txn.File, r.txn.Pos)
+		return fmt.Errorf("a transaction begins before the end of the previous one, which began at %s:%d; the binlog is corrupt or cdcd has a bug: check this position with mysqlbinlog", r.txn.File, r.txn.Pos)
 	}
 	err := r.chooseGroupAction(start, g.gtid)
 	if err == nil && r.replay != nil {
@@ -134,7 +134,7 @@ func (r *reader) commitGroup() error {
 		return err
 	}
 	if r.xa.current != nil {
-		return errors.New("unexpected COMMIT in an XA branch of the binlog")
+		return errors.New("unexpected COMMIT in an XA branch of the binlog, which no application can cause; the binlog is corrupt or cdcd has a bug: check this position with mysqlbinlog")
 	}
 	if r.undone {
 		return ErrUndone
@@ -151,7 +151,7 @@ func (r *reader) commitGroup() error {
 	return nil
 }
 
-var errNoBegin = errors.New("COMMIT or ROLLBACK without an open transaction in the binlog")
+var errNoBegin = errors.New("COMMIT or ROLLBACK without an open transaction in the binlog; the binlog is corrupt or cdcd has a bug: check this position with mysqlbinlog")
 
 // checkGroupOpen returns an error if a COMMIT or ROLLBACK is unexpected: no transaction is
 // open, or the open one should end in XA PREPARE.

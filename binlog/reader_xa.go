@@ -55,7 +55,7 @@ func (r *reader) onPrepared(x xid, onePhase bool) error {
 	b := r.xa.detachCurrent()
 	switch {
 	case b == nil:
-		return fmt.Errorf("XA branch %s was prepared without XA START", x)
+		return fmt.Errorf("XA branch %s was prepared without XA START; the binlog is corrupt or cdcd has a bug: check this position with mysqlbinlog", x)
 	case r.action == actionReread:
 		return r.restoreBranch(x, b)
 	case onePhase:

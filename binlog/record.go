@@ -295,7 +295,7 @@ func (c *recorder) onPayload(ctx context.Context, e archive.Event) (err error) {
 			return err
 		}
 		if !h.Type.insidePayload() {
-			return fmt.Errorf("compressed transaction contains an unexpected event of type %d", h.Type)
+			return fmt.Errorf("compressed transaction contains an unexpected event of type %d; the binlog is corrupt or cdcd has a bug: check this position with mysqlbinlog", h.Type)
 		}
 		if err := c.recordGroupEvent(e); err != nil {
 			return err

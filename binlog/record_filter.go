@@ -174,7 +174,7 @@ func (p *payloadReader) open(body []byte) error {
 		p.in = &p.data
 		return nil
 	case algorithm != compressionZstd:
-		return fmt.Errorf("compressed transaction: unknown compression algorithm %d", algorithm)
+		return fmt.Errorf("compressed transaction: unknown compression algorithm %d; cdcd supports only zstd, so upgrade cdcd or report a bug", algorithm)
 	case p.decoder == nil:
 		p.decoder, err = zstd.NewReader(&p.data, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
 	default:

@@ -294,7 +294,7 @@ func listEvents(ctx context.Context, query queryFunc, file string, offset uint64
 	events := make([]listedEvent, len(rows))
 	for i, row := range rows {
 		if len(row) < 6 {
-			return nil, errors.New("cannot parse the result of SHOW BINLOG EVENTS")
+			return nil, errors.New("cannot parse the result of SHOW BINLOG EVENTS; bypass any SQL proxy, or report a bug")
 		}
 		end, err := strconv.ParseUint(row[4].String, 10, 64)
 		if err != nil {

@@ -413,7 +413,7 @@ func readLastWitnesses(ctx context.Context, cfg Config, end event.Position) (f w
 		}
 	}
 	if h.deleted != "" && len(f.Txns) < len(last) {
-		return f, fmt.Errorf("the server cannot open binlog file %s", h.deleted)
+		return f, fmt.Errorf("the server cannot open binlog file %s, although it lists the file; it may have been deleted without PURGE BINARY LOGS", h.deleted)
 	}
 	return f, nil
 }

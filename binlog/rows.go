@@ -12,7 +12,7 @@ import (
 
 var (
 	errRowLong = errors.New("the rows event has extra bytes after its last row")
-	errNull    = errors.New("NULL in the binlog but NOT NULL in the definition")
+	errNull    = errors.New("NULL in the binlog but NOT NULL in the definition stored by cdcd")
 )
 
 // rowsHeader is the decoded header of a rows event. Its slices alias the event.

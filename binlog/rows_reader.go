@@ -141,7 +141,7 @@ func (r *rowsReader) decodeImages(before, after []event.Value) error {
 // decodeImage decodes one row image, storing one value per column in the output slice.
 func (r *rowsReader) decodeImage(columns []column.Decoder, p *columnBitmap, out []event.Value) error {
 	if len(out) != len(columns) {
-		return fmt.Errorf("cannot decode row: the output slice has length %d, but the table's column count is %d", len(out), len(columns))
+		return fmt.Errorf("cannot decode row: the output slice has length %d, but the table's column count is %d; this is a bug in cdcd, report it", len(out), len(columns))
 	}
 	nulls, ok := r.cursor.Take((p.count + 7) / 8)
 	if !ok {

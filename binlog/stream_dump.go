@@ -98,7 +98,7 @@ func (c Config) withToken(ctx context.Context) (_ Config, err error) {
 		return c, nil
 	}
 	if c.TLS == nil {
-		return c, fmt.Errorf("%w: a login token requires TLS", ErrLogin)
+		return c, fmt.Errorf("%w: a login token requires TLS; set database.ssl.mode to use TLS", ErrLogin)
 	}
 	if c.Password, err = c.Token(ctx); err != nil {
 		return c, cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", ErrLogin, err))

@@ -109,7 +109,7 @@ func (s *fileStream) readEvent() ([]byte, error) {
 	}
 	size := binary.LittleEndian.Uint32(head[9:])
 	if size < headerSize || size > maxInnerEvent {
-		return nil, fmt.Errorf("%s contains an event with invalid size %d", s.file.Name(), size)
+		return nil, fmt.Errorf("%s contains an event with invalid size %d bytes; the file is corrupt", s.file.Name(), size)
 	}
 	raw, err := readSized(s.file, head[:], int(size))
 	if err != nil {

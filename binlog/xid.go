@@ -14,7 +14,7 @@ import (
 // lower-case hexadecimal digits.
 type xid string
 
-var errXID = errors.New("cannot parse the xid of an XA statement")
+var errXID = errors.New("cannot parse the xid of an XA statement in the binlog; report a bug with the server's version")
 
 // newXID formats an xid. It keeps only the low 32 bits of formatID, so that the xid in an XA
 // statement (up to 63 bits) equals the one in XA_PREPARE_LOG_EVENT (32 bits).

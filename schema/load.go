@@ -232,7 +232,7 @@ func (t *Tracker) loadDefault(database, charset, collation string) error {
 	return nil
 }
 
-var errUnexpectedResult = errors.New("the server returned an unexpected number of rows or columns")
+var errUnexpectedResult = errors.New("the server returned an unexpected number of rows or columns; bypass any SQL proxy, or report a bug")
 
 // queryRows runs statements and returns their rows, which must have at least n columns.
 func queryRows(ctx context.Context, q Querier, n int, statements ...string) ([][]string, error) {

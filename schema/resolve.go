@@ -54,7 +54,7 @@ func (t *Table) checkTableMap(m *TableMap, hidden int, outerJoin bool) error {
 		return checkSequence(m)
 	}
 	if len(m.Columns)-hidden != len(t.Columns) {
-		return fmt.Errorf("the column count is %d in the binlog but %d in the definition", len(m.Columns)-hidden, len(t.Columns))
+		return fmt.Errorf("the column count is %d in the binlog but %d in the definition stored by cdcd", len(m.Columns)-hidden, len(t.Columns))
 	}
 	for i := range t.Columns {
 		c, w := &t.Columns[i], m.Columns[i]
@@ -78,11 +78,11 @@ func (t *Table) checkTableMap(m *TableMap, hidden int, outerJoin bool) error {
 func (c *Column) checkWire(w WireColumn) error {
 	switch {
 	case !c.matchesWire(w):
-		return fmt.Errorf("binlog type %d with metadata %d does not match type %s in the table definition", w.Type, w.Meta, c.TypeText)
+		return fmt.Errorf("binlog type %d with metadata %d does not match type %s in the table definition stored by cdcd", w.Type, w.Meta, c.TypeText)
 	case c.Nullable && !w.Nullable:
-		return errors.New("NOT NULL in the binlog but nullable in the definition")
+		return errors.New("NOT NULL in the binlog but nullable in the definition stored by cdcd")
 	case !c.Nullable && w.Nullable:
-		return errors.New("nullable in the binlog but NOT NULL in the definition")
+		return errors.New("nullable in the binlog but NOT NULL in the definition stored by cdcd")
 	}
 	return nil
 }
@@ -90,10 +90,10 @@ func (c *Column) checkWire(w WireColumn) error {
 // checkMeta compares c with column i in the optional metadata of a TABLE_MAP event.
 func (c *Column) checkMeta(m *Metadata, i int, inKey bool) error {
 	if elementAt(m.Names, i) != "" && !equalFold(m.Names[i], c.Name) {
-		return fmt.Errorf("the name in the binlog is %s, which differs from the table definition", m.Names[i])
+		return fmt.Errorf("the name in the binlog is %s, which differs from the table definition stored by cdcd", m.Names[i])
 	}
 	if m.Unsigned != nil && c.Type.hasSign() && elementAt(m.Unsigned, i) != c.Unsigned {
-		return fmt.Errorf("the signedness differs from the table definition (unsigned in the binlog: %t)", m.Unsigned[i])
+		return fmt.Errorf("the signedness differs from the table definition stored by cdcd (unsigned in the binlog: %t)", m.Unsigned[i])
 	}
 	if err := c.checkCollation(elementAt(m.Collations, i)); err != nil {
 		return err
@@ -136,7 +136,7 @@ func (c *Column) checkCollation(id uint64) error {
 	}
 	// Accept utf8mb4 in place of utf8mb3, because utf8 in MariaDB DDL can mean either.
 	if charset != want && (charset != "utf8mb4" || want != "utf8mb3") {
-		return fmt.Errorf("the character set is %s in the binlog but %s in the definition", cmp.Or(charset, "unknown (unrecognized collation)"), want)
+		return fmt.Errorf("the character set is %s in the binlog but %s in the definition stored by cdcd", cmp.Or(charset, "unknown (unrecognized collation)"), want)
 	}
 	return nil
 }
@@ -150,7 +150,7 @@ func (t Type) isBinary() bool { return t >= TypeBinary && t <= TypeLongBlob }
 // matches a four-byte character.
 func (c *Column) checkMembers(labels []string, printed bool) error {
 	if len(labels) != len(c.Members) {
-		return fmt.Errorf("the ENUM or SET label count is %d in the binlog but %d in the definition", len(labels), len(c.Members))
+		return fmt.Errorf("the ENUM or SET label count is %d in the binlog but %d in the definition stored by cdcd", len(labels), len(c.Members))
 	}
 	utf8 := strings.HasPrefix(c.Charset, "utf8")
 	for i, label := range labels {
@@ -163,7 +163,7 @@ func (c *Column) checkMembers(labels []string, printed bool) error {
 		}
 		sameBytes := utf8 || (isASCII(want) && charsetWidth(c.Charset) < 2)
 		if sameBytes && strings.TrimRight(label, " ") != want {
-			return fmt.Errorf("ENUM or SET label %d differs between the binlog and the definition", i+1)
+			return fmt.Errorf("ENUM or SET label %d differs between the binlog and the definition stored by cdcd", i+1)
 		}
 	}
 	return nil
@@ -179,11 +179,11 @@ func (t *Table) checkKey(key []int) error {
 	key = t.withoutRowEnd(key)
 	switch {
 	case t.PrimaryKey && !slices.Equal(key, t.Key):
-		return fmt.Errorf("the primary key is on columns %v in the binlog but %v in the definition", key, t.Key)
+		return fmt.Errorf("the primary key is on columns %v in the binlog but %v in the definition stored by cdcd (the first column is 0)", key, t.Key)
 	case t.PrimaryKey || len(key) == 0 || t.hasIdentifyingIndex(key):
 		return nil
 	}
-	return fmt.Errorf("the definition has no unique index on the binlog's key columns %v", key)
+	return fmt.Errorf("the definition stored by cdcd has no unique index on the binlog's key columns %v (the first column is 0)", key)
 }
 
 // withoutRowEnd removes the ROW END column from a key. MariaDB appends it to the unique keys of

@@ -49,7 +49,7 @@ func NewIncrement(t *schema.Table, surrogate, filter string) (*ChunkReader, erro
 			return nil, fmt.Errorf("%w: table %s has no NOT NULL column named %s", ErrSurrogate, t.ID, surrogate)
 		}
 		if len(t.Key) == 0 && t.Columns[at].Collation != "" {
-			return nil, fmt.Errorf("%w: table %s has no key, and column %s is a string whose equality depends on its collation", ErrSurrogate, t.ID, surrogate)
+			return nil, fmt.Errorf("%w: table %s has no key, and column %s is a string whose equality depends on its collation; choose a non-string column", ErrSurrogate, t.ID, surrogate)
 		}
 		columns = append([]int{at}, slices.DeleteFunc(slices.Clone(columns), func(c int) bool { return c == at })...)
 	}

@@ -74,7 +74,7 @@ func (k keyCodec) keyOf(row []event.Value) (Key, error) {
 		p := &k.parts[i]
 		text, ok := p.literal(&row[p.column])
 		if !ok {
-			return nil, fmt.Errorf("%w: table %s: missing value for key column %s",
+			return nil, fmt.Errorf("%w: table %s: missing value for key column %s, which the snapshot needs to identify the row",
 				event.ErrDamaged, k.table.ID, k.table.Columns[p.column].Name)
 		}
 		key[i] = text

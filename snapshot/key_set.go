@@ -43,7 +43,7 @@ type KeySet struct {
 // all keys. An error wraps ErrInvalidKey, and contains no value.
 func NewKeySet(t *schema.Table, columns []int, keys [][]event.Value) (*KeySet, error) {
 	if len(columns) == 0 {
-		return nil, fmt.Errorf("%w: table %s: no key columns", ErrInvalidKey, t.ID)
+		return nil, fmt.Errorf("%w: table %s: no key columns were given to select its rows", ErrInvalidKey, t.ID)
 	}
 	s := &KeySet{table: t, columns: columns, index: make(map[string]int, len(keys))}
 	for n, i := range columns {
@@ -55,7 +55,7 @@ func NewKeySet(t *schema.Table, columns []int, keys [][]event.Value) (*KeySet, e
 			return nil, fmt.Errorf("%w: table %s: cannot select rows by column %s of type %s", ErrInvalidKey, t.ID, t.Columns[i].Name, t.Columns[i].TypeText)
 		}
 		if hasUncertainLabels(&t.Columns[i]) && !slices.Contains(t.Key, i) { // rows contain its labels, not its numbers
-			return nil, fmt.Errorf("%w: table %s: cannot select rows by column %s, because a label contains '?'", ErrInvalidKey, t.ID, t.Columns[i].Name)
+			return nil, fmt.Errorf("%w: table %s: cannot select rows by column %s, because an ENUM or SET label contains '?', which may stand for another character", ErrInvalidKey, t.ID, t.Columns[i].Name)
 		}
 		if !ordered && p.compare != nil { // the server compares the bare number inexactly
 			p.name = p.selectExpr
@@ -138,14 +138,14 @@ func isASCII(text string) bool {
 
 func (s *KeySet) addKey(values []event.Value) error {
 	if len(values) != len(s.parts) {
-		return fmt.Errorf("%w: table %s: %d values for %d key columns", ErrInvalidKey, s.table.ID, len(values), len(s.parts))
+		return fmt.Errorf("%w: table %s: a key has %d values for %d key columns", ErrInvalidKey, s.table.ID, len(values), len(s.parts))
 	}
 	key := make(Key, len(values))
 	for n := range values {
 		def := &s.table.Columns[s.columns[n]]
 		var ok bool
 		if key[n], ok = s.formatLiteral(n, &values[n]); !ok || (key[n] != invalidLiteral && !isValidKeyValue(def, &values[n])) {
-			return fmt.Errorf("%w: table %s: a value does not fit column %s", ErrInvalidKey, s.table.ID, def.Name)
+			return fmt.Errorf("%w: table %s: a key's value is not valid for the type of column %s", ErrInvalidKey, s.table.ID, def.Name)
 		}
 	}
 	if _, repeated := s.index[key.mapKey()]; !repeated {

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-var errUnexpectedResult = errors.New("unexpected query result from the server")
+var errUnexpectedResult = errors.New("unexpected query result from the server; bypass any SQL proxy, or report a bug")
 
 const (
 	splitRounds = 20 // the maximum rounds of halving oversized key ranges

@@ -108,7 +108,7 @@ func (d *decoder) decodeRow(packet []byte, scratch *[]byte, after []event.Value)
 // decodeRowAs is like decodeRow. If exact is set, it uses the values of d.unrounded.
 func (d *decoder) decodeRowAs(packet []byte, scratch *[]byte, after []event.Value, exact bool) error {
 	if len(after) != len(d.columns) {
-		return fmt.Errorf("row buffer length %d does not match column count %d", len(after), len(d.columns))
+		return fmt.Errorf("row buffer length %d does not match column count %d; this is a bug in cdcd, report it", len(after), len(d.columns))
 	}
 	*scratch = (*scratch)[:0]
 	for i := range after {

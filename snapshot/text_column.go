@@ -10,8 +10,8 @@ import (
 
 var (
 	errColumnType = errors.New("unsupported column type for a snapshot")
-	errLength     = errors.New("invalid value length for the column type")
-	errKeyText    = errors.New("a key value cannot be converted to UTF-8 without loss")
+	errLength     = errors.New("invalid value length for the column type in the snapshot query's result")
+	errKeyText    = errors.New("a key value cannot be converted to UTF-8 without loss, so the snapshot cannot read the rows in key order")
 )
 
 // textColumn describes how to select one column and decode its text values. Fields that do not

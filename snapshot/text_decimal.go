@@ -9,7 +9,7 @@ import (
 	"cdcd/schema"
 )
 
-var errDecimal = errors.New("invalid DECIMAL value for the column's precision and scale")
+var errDecimal = errors.New("invalid DECIMAL value for the column's precision and scale in the snapshot query's result")
 
 // decimalShape holds the digit counts and the binary layout of a DECIMAL column.
 type decimalShape struct {

@@ -13,8 +13,8 @@ import (
 )
 
 var (
-	errNumber = errors.New("invalid number for the column type")
-	errMember = errors.New("the value is not a member of the ENUM or SET")
+	errNumber = errors.New("invalid number for the column type in the snapshot query's result")
+	errMember = errors.New("the value is not a member of the ENUM or SET in the table definition stored by cdcd")
 )
 
 func (c *textColumn) compileInt(def *schema.Column) {

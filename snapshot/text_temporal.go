@@ -9,7 +9,7 @@ import (
 	"cdcd/schema"
 )
 
-var errTemporal = errors.New("invalid date or time for the column type")
+var errTemporal = errors.New("invalid date or time for the column type in the snapshot query's result")
 
 const (
 	dateLength      = len("2006-01-02")

@@ -50,7 +50,7 @@ func (c Config) explainLoginError(err error) error {
 		return problem.Errorf("source.iam", "%w: the server rejected the IAM token; "+
 			"check the account's AWSAuthenticationPlugin, the policy's rds-db:connect, the RDS endpoint, the region and the clock: %w", ErrAccess, rootCause(err))
 	case c.IAM != nil && offersNoTLS(err):
-		return fmt.Errorf("%w: the server does not offer TLS, which IAM authentication requires", ErrTLS)
+		return fmt.Errorf("%w: the server does not offer TLS, which IAM authentication requires; enable TLS on the server", ErrTLS)
 	case HasCode(err, mysql.ER_USER_LIMIT_REACHED, mysql.ER_TOO_MANY_USER_CONNECTIONS):
 		return fmt.Errorf("%w; allow at least three connections for each connector", explainDialError(err))
 	}

@@ -45,7 +45,7 @@ func (c Config) Choose(ctx context.Context, serverID string) (Config, error) {
 	others := slices.DeleteFunc(slices.Clone(c.List.Endpoints), func(e Endpoint) bool { return e == first })
 	var reachable []Endpoint
 	var errs []error
-	failed := errors.New("no server of the list is reachable")
+	failed := errors.New("no server in database.hostname is reachable")
 	for _, e := range append([]Endpoint{first}, others...) {
 		switch id, err := queryServerID(ctx, c.At(e), c.List.Timeout); {
 		case err != nil:

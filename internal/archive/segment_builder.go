@@ -60,7 +60,7 @@ func (s *segmentBuilder) finish(h Header) ([]byte, error) {
 		return nil, err
 	}
 	if s2.MaxEncodedLen(len(text)) > maxHeaderSize {
-		return nil, errors.New("the GTID sets and table lists exceed 64 MiB in one archive segment")
+		return nil, errors.New("the GTID sets and table lists exceed 64 MiB in one archive segment, which is a fixed limit; report it with the size of gtid_executed and the number of tables")
 	}
 	s.addFrame(nil)
 	front := s.cipher.appendFrame(slices.Clip(s.cipher.preamble), 0, s2.Encode(nil, text))

@@ -106,7 +106,7 @@ func (w *Writer) Append(e Event) error {
 
 func (w *Writer) appendEvent(e Event) error {
 	if len(e.Data) < eventHeaderSize || len(e.Data) > maxEventSize {
-		return fmt.Errorf("cannot archive the event at %s:%d: invalid size %d", w.file.Name, e.Start, len(e.Data))
+		return fmt.Errorf("cannot archive the event at %s:%d: invalid size %d bytes; the archive accepts events of %d to %d bytes", w.file.Name, e.Start, len(e.Data), eventHeaderSize, maxEventSize)
 	}
 	b, large := &w.block, len(e.Data) > largeEventSize
 	if large || b.size == 0 || b.size >= min(blockSize, w.segmentSize) || len(b.groups) == maxGroups {

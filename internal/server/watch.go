@@ -116,7 +116,7 @@ func (w *Watch) CheckStall(ctx context.Context, executed position.Set) (replacem
 		return candidate, fmt.Sprintf("it has applied no transaction for %v, and %s is ahead", timeout, candidate.Endpoint)
 	case !w.stall.logged:
 		w.stall.logged = true
-		w.Logger.Warn("the server has stalled, but no server that is ahead is a candidate for failover", zap.Error(reasons))
+		w.Logger.Warn("the server has stalled, but no server that is ahead is a candidate for failover; check this server's replication, and the other servers' errors", zap.Error(reasons))
 	}
 	return nil, ""
 }

@@ -13,7 +13,7 @@ import (
 // compileBytes sets up decoding for length-prefixed types.
 func (c *Decoder) compileBytes(def *schema.Column, w schema.WireColumn) error {
 	if c.size = lengthSize(w); c.size < 1 || c.size > 4 {
-		return fmt.Errorf("%w: invalid length prefix size %d", errColumnType, c.size)
+		return fmt.Errorf("%w: invalid length prefix size %d bytes in the binlog", errColumnType, c.size)
 	}
 	c.Decode, c.fastPath = decodeBytes, fastBytes
 	switch {

@@ -23,7 +23,7 @@ func (c *Decoder) fixedBytes(r *Cursor, dst []byte) error {
 		return ErrRowShort
 	}
 	if len(b) > len(dst) {
-		return fmt.Errorf("%w: the value has %d bytes, but the type allows %d", errColumnType, len(b), len(dst))
+		return fmt.Errorf("%w: the value has %d bytes in the binlog, but the column's type allows at most %d bytes", errColumnType, len(b), len(dst))
 	}
 	clear(dst[copy(dst, b):])
 	return nil

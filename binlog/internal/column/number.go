@@ -82,7 +82,7 @@ func (c *Decoder) compileMembers(def *schema.Column, w schema.WireColumn) error 
 		c.Decode, largest = decodeSet, 8
 	}
 	if c.size < 1 || c.size > largest {
-		return fmt.Errorf("%w: invalid ENUM or SET value size %d", errColumnType, c.size)
+		return fmt.Errorf("%w: invalid ENUM or SET value size %d bytes in the binlog", errColumnType, c.size)
 	}
 	return nil
 }

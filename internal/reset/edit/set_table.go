@@ -22,7 +22,7 @@ func (r SetTable) Validate() error {
 		return err
 	}
 	if r.From == "" {
-		return errors.New("from is empty; use the transaction in the connector's error message")
+		return errors.New("from is empty; set it to the transaction that the connector's error message names")
 	}
 	return nil
 }

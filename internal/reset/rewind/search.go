@@ -213,7 +213,7 @@ func listPrepared(ctx context.Context, srv *source.Server, read event.Position) 
 		return xids, nil
 	}
 	for _, row := range rows {
-		malformed := errors.New("cannot parse the result of XA RECOVER")
+		malformed := errors.New("cannot parse the result of XA RECOVER; bypass any SQL proxy, or report a bug")
 		if len(row) < 4 {
 			return nil, malformed
 		}

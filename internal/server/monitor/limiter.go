@@ -29,7 +29,7 @@ func (l *Limiter) acquire(ctx context.Context, address string) (release func(), 
 	case slots <- struct{}{}:
 		return func() { <-slots }, nil
 	case <-time.After(queueTimeout):
-		return nil, fmt.Errorf("the checks of other connectors on %s did not finish within %v", address, queueTimeout)
+		return nil, fmt.Errorf("the checks of other connectors on %s did not finish within %v; the database server may be overloaded or unreachable", address, queueTimeout)
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
