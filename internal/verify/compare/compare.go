@@ -124,7 +124,7 @@ func (c *Comparer) matchesAny(readings []Expected, want, got *cell) bool {
 
 // isEquivalent reports whether got is the expected value, or a spelling of it that Debezium uses.
 func (c *Comparer) isEquivalent(want, got *cell) bool {
-	if want == nil {
+	if want == nil || got.isFormerZero() {
 		return false
 	}
 	a, b := c.rowValue.normalize(want), c.topicValue.normalize(got)

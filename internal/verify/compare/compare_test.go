@@ -119,6 +119,7 @@ func TestCompare_UnrelatedAlter(t *testing.T) {
 		"not the default": {withSchemas, "INT DEFAULT 1", "", "MODIFY v INT DEFAULT 2", true, 5, []any{1, nil}, "different v"},
 		"another day":     {avro, "DATETIME", "", "MODIFY v DATETIME(6)", true, day(1), []any{1, day(2)}, "different v"},
 		"not a number":    {withSchemas, "VARCHAR(9)", "", "MODIFY v INT", true, "x", []any{1, 5}, "unknown v"},
+		"zero as a time":  {withSchemas, "DECIMAL(9,0)", "", "MODIFY v TIME", true, decimal(0), []any{1, event.Value{Kind: event.Time}}, "unknown v"},
 		"retyped":         {"", "INT", "", "MODIFY v VARCHAR(9)", true, 5, []any{1, "5"}, "different v"},
 		"renamed":         {"", "INT", "", "RENAME COLUMN v TO w", true, 5, []any{1, 6}, "unknown w"},
 		"only renamed":    {"", "DECIMAL(4,1)", "", "RENAME COLUMN v TO w", true, decimal(5), []any{1, decimal(5)}, "outdated w v"},

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"slices"
+	"strings"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -52,6 +53,19 @@ type cell struct {
 // isNull reports whether a consumer cannot distinguish the cell from an absent field.
 func (c *cell) isNull() bool {
 	return c.value.Kind == decode.Null || (c.field != nil && c.written.WritesNullAsZero() && mayBeNullAsZero(c))
+}
+
+// isFormerZero reports whether the cell is the zero of a decimal that has become a time, or the reverse. Only
+// their schemas distinguish them.
+func (c *cell) isFormerZero() bool {
+	if c.field == nil || string(c.value.Bytes) != "0" {
+		return false
+	}
+	written, current := c.written.LogicalName(), c.field.schema
+	if strings.HasSuffix(written, "Decimal") {
+		return timeUnit(current) != nil
+	}
+	return strings.HasSuffix(current.Name, "Decimal") && timeUnit(&shape.Schema{Name: written}) != nil
 }
 
 func newReader(c *decode.Converter, origin decode.Origin, s *selection) *reader {
@@ -171,6 +185,9 @@ func (r *reader) hashValue() (sum uint64) {
 			continue
 		}
 		v := r.normalize(c)
+		if c.isFormerZero() {
+			v.Bytes = nil
+		}
 		high, low := bits.Mul64(xxhash.Sum64(v.Bytes), (c.nameHash+uint64(v.Kind)<<1)|1)
 		sum += high ^ low
 	}
