@@ -64,7 +64,7 @@ func TestVerifications_RolesBodiesAndAudit(t *testing.T) {
 	f(operatorToken, start, `{"repair":true}`, 403, "administer")
 	f(operatorToken, approve, approval, 403, "administer")
 	f(operatorToken, start, `{"table":"db.a"}`, 400, "unknown field")
-	f(operatorToken, start, `{"tables":[`+strings.Repeat(`"a",`, status.MaxRequestedOutputs)+`"a"]}`, 400, "at most")
+	f(operatorToken, start, `{"tables":[`+strings.Repeat(`"a",`, status.MaxRequestedOutputs)+`"a"]}`, 400, "the limit is 1000")
 	f(adminToken, approve, "", 400, "repairs")
 	f(operatorToken, start, "", 200, `{"queued":1}`)
 	f(adminToken, start, `{"tables":["db.a"],"repair":true}`, 200, "")
