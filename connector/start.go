@@ -32,7 +32,8 @@ func (r *runner) runPhases(ctx context.Context, watch *serverWatch) (s *session,
 		return nil, result, err
 	}
 
-	// Take over: become the only writer, and read the durable state.
+	// Take over: become the only writer, and read the durable state, which may exhaust the memory.
+	r.deps.OnWait(ctx, false)
 	out, err := r.openOutput(ctx)
 	if err != nil {
 		return nil, result, err
@@ -55,6 +56,7 @@ func (r *runner) runPhases(ctx context.Context, watch *serverWatch) (s *session,
 	}
 
 	// Connect: fix the server and the configuration.
+	r.deps.OnWait(ctx, true)
 	if s, err = r.openSession(ctx, p, &db, out, watch); err != nil {
 		return nil, result, err
 	}

@@ -49,7 +49,7 @@ type attempt struct {
 	started      time.Time
 	cleared      bool
 	failingSince time.Time // zero while the connector reports no error
-	waitingSince time.Time // zero unless the connector waits for its turn, its server or its takeover
+	waitingSince time.Time // zero unless the connector waits for its turn or its server
 }
 
 // blockedFor reports whether the connector has waited, or reported an error, for at least d.
@@ -57,7 +57,7 @@ func (a *attempt) blockedFor(d time.Duration, now time.Time) bool {
 	return slices.ContainsFunc([]time.Time{a.failingSince, a.waitingSince}, func(since time.Time) bool { return !since.IsZero() && now.Sub(since) >= d })
 }
 
-// setWaiting records that a connector begins or ends to wait. It reports whether its start must be counted again
+// setWaiting records whether a connector waits. It reports whether its start must be counted again
 // before it continues.
 func (g *crashGuard) setWaiting(j connector.Job, waiting bool, now time.Time) (recount bool) {
 	a, ok := g.attempts[j.Name]
