@@ -72,7 +72,7 @@ func (r *runner) reloadCredentials() error {
 	if errors.Is(r.lastErr, source.ErrAccess) {
 		r.cfg.IAM = now.IAM
 	}
-	copyCredentials(&r.cfg, now)
+	copyCredentials(&r.cfg, now, kafka.SASL.Renew)
 	r.cfg.Keeper.Set(r.cfg.Source().Credentials())
 	r.servers = now.Servers
 	return nil
@@ -88,14 +88,15 @@ func (c *Connector) rereadConfig() (config.Config, error) {
 	if err != nil {
 		return cfg, fmt.Errorf("%w: %w", errUnresolved, err)
 	}
-	copyCredentials(&cfg, now)
+	// The running producer shares the Kafka login, and a new password may not be valid yet.
+	copyCredentials(&cfg, now, func(old, _ kafka.SASL) kafka.SASL { return old })
 	cfg.Servers = now.Servers
 	return cfg, nil
 }
 
 // copyCredentials updates the address, login and TLS settings of the database. For Kafka and the object store,
 // it updates only the security settings. Other sinks get all options.
-func copyCredentials(cfg *config.Config, now config.Config) {
+func copyCredentials(cfg *config.Config, now config.Config, renew func(old, now kafka.SASL) kafka.SASL) {
 	cfg.Host, cfg.Port, cfg.User, cfg.Password, cfg.TLS = now.Host, now.Port, now.User, now.Password, now.TLS
 	if !cfg.IAM.Equal(now.IAM) { // otherwise keep the cached AWS credentials, because STS may be unavailable
 		cfg.IAM = now.IAM
@@ -104,21 +105,21 @@ func copyCredentials(cfg *config.Config, now config.Config) {
 		cfg.Archive = now.Archive
 	}
 	if own := cfg.Sink.Kafka; own != nil && now.Sink.Kafka != nil {
-		cfg.Sink.Kafka = &config.KafkaOverride{Brokers: own.Brokers, Secure: renewLogin(own.Secure, now.Sink.Kafka.Secure)}
+		cfg.Sink.Kafka = &config.KafkaOverride{Brokers: own.Brokers, Secure: renewLogin(own.Secure, now.Sink.Kafka.Secure, renew)}
 	}
 	cfg.Large.Store.AccessKeyID, cfg.Large.Store.SecretAccessKey = now.Large.Store.AccessKeyID, now.Large.Store.SecretAccessKey
-	if secure := renewLogin(findSignalLogin(*cfg), findSignalLogin(now)); secure != nil {
+	if secure := renewLogin(findSignalLogin(*cfg), findSignalLogin(now), renew); secure != nil {
 		cfg.Signals.Kafka.Secure = func() kafka.Config { return *secure }
 	}
 	cfg.SinkOptions = now.SinkOptions
 }
 
-// renewLogin returns now, which may be nil, with the keeper of old.
-func renewLogin(old, now *kafka.Config) *kafka.Config {
+// renewLogin returns now, which may be nil, with the SASL settings that renew chooses.
+func renewLogin(old, now *kafka.Config, renew func(old, now kafka.SASL) kafka.SASL) *kafka.Config {
 	if old == nil || now == nil {
 		return now
 	}
 	renewed := *now
-	renewed.SASL = old.SASL.Renew(now.SASL)
+	renewed.SASL = renew(old.SASL, now.SASL)
 	return &renewed
 }

@@ -25,8 +25,15 @@ func (s SASL) WithReload(reload func() (SASL, error)) SASL {
 			return configured, errors.New("sasl.mechanism has changed")
 		}
 		return now, err
-	}, func(a, b SASL) bool { return a.User == b.User && a.Password == b.Password })
+	}, SASL.hasSameCredentials)
 	return s
+}
+
+func (s SASL) hasSameCredentials(other SASL) bool {
+	if a, b := s.OAuth, other.OAuth; a != nil && b != nil {
+		return a.URL == b.URL && a.ID == b.ID && a.Secret == b.Secret
+	}
+	return s.User == other.User && s.Password == other.Password
 }
 
 // anyServer is the keeper's name for the brokers, which share their accounts.

@@ -34,7 +34,7 @@ type Keeper[T any] struct {
 	refusals  map[string]*refusal[T] // by server
 }
 
-// refusal is the last one of a series.
+// refusal describes the consecutive logins that one server has refused.
 type refusal[T any] struct {
 	credentials       T
 	err               error
