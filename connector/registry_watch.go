@@ -2,6 +2,7 @@ package connector
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -18,7 +19,9 @@ import (
 
 // registryCheckInterval is how often a connector verifies that the schema registry still has
 // the schema IDs in use.
-const registryCheckInterval = time.Minute
+const registryCheckInterval = 25 * time.Second
+
+var errRegistrySilent = errors.New("the schema registry has not responded to a request")
 
 // registryWatch warns if a schema registry has lost its schemas. The connector would not notice
 // otherwise: it caches schema IDs, and keeps writing records that consumers cannot decode.
@@ -60,8 +63,14 @@ func (w *registryWatch) checkRecovered(ctx context.Context, cfg format.Config, l
 func (w *registryWatch) start(ctx context.Context, interval time.Duration, log *zap.Logger) (stop func()) {
 	return panics.Go(ctx, func(ctx context.Context) {
 		task := stall.New(ctx, stall.RegistryCheck, "")
-		for retry.Sleep(ctx, interval) == nil {
-			task.Report(w.verifySchemas(ctx, log))
+		for delay := interval; retry.Sleep(ctx, delay) == nil; {
+			task.Wait(errRegistrySilent)
+			err := w.verifySchemas(ctx, log)
+			task.Report(err)
+			delay = interval
+			if err != nil {
+				delay = interval / 6
+			}
 		}
 	})
 }

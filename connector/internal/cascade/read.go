@@ -193,6 +193,9 @@ func (w *Watch) readPending(ctx context.Context, task *stall.Task) (refused, err
 		var r *result
 		if r, err = w.query(ctx, srv, ids); err == nil {
 			w.merge(r)
+			if r.temporary == nil {
+				task.Advance(source.ErrNoResponse)
+			}
 			refused, err = cmp.Or(refused, r.refused), r.temporary
 		}
 	}

@@ -58,7 +58,9 @@ func (c *Checker) WatchLabels(ctx context.Context, q *LabelQueue, release source
 				due = append(due, t)
 			}
 		}
+		task.Wait(source.ErrNoResponse)
 		unchecked, err := c.compareLabels(ctx, due, fromRows, func(t *schema.Table, columns []string) {
+			task.Advance(source.ErrNoResponse)
 			if columns != nil || fromRows {
 				done[t.ID] = t
 			}
@@ -67,6 +69,9 @@ func (c *Checker) WatchLabels(ctx context.Context, q *LabelQueue, release source
 			}
 		})
 		task.Report(err)
+		if err != nil {
+			delay = min(delay, 10*time.Second) // a single failure must not last until it is a stall
+		}
 		for _, t := range unchecked {
 			q.tables.LoadOrStore(t.ID, t)
 		}

@@ -71,7 +71,7 @@ func (s Stall) Title() string {
 	return title
 }
 
-// Code returns the remedy. That of a lost position is for a connector that has stopped.
+// Code selects the remedy. It ignores a cause that loses data, whose remedy assumes a stopped connector.
 func (s Stall) Code() problem.Code {
 	switch k := problem.Of(s.Cause); {
 	case errors.Is(s.Cause, syscall.ENOSPC), errors.Is(s.Cause, syscall.EDQUOT), mysqlpacket.IsDiskFull(s.Cause):
