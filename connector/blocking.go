@@ -57,6 +57,9 @@ func (s *session) runNextBlockingSnapshot(ctx context.Context) (outcome, error) 
 	task.Wait(source.ErrNoResponse)
 	s.at.snapshot, err = s.openBlockingView(ctx, srv, info)
 	task.Done()
+	if source.IsNoSuchTable(err) {
+		err = s.memory.retries.limitBlocking(err, s.memory.retries.rows, s.at.state.Schema)
+	}
 	switch {
 	case errors.Is(err, load.ErrConcurrentDDL): // stream the DDL statement, then retry
 		return outcome{}, nil
@@ -314,7 +317,7 @@ func (s *session) publishBlockingSnapshot(ctx context.Context) (outcome, error) 
 		missing = &snapshot.TableError{ID: ids[i], Err: errTableMissing}
 	}
 	abort := func(state *event.State, err error) bool {
-		if err = s.memory.retries.limitBlocking(err, request.Progress.Rows); !shouldAbortSnapshot(ctx, err) {
+		if err = s.memory.retries.limitBlocking(err, request.Progress.Rows, s.at.state.Schema); !shouldAbortSnapshot(ctx, err) {
 			return false
 		}
 		s.abortView(state, err)

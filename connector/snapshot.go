@@ -321,8 +321,11 @@ func (r *snapshotRetries) limit(err error, rows int64) error {
 
 // limitBlocking is like limit, but also gives up if a blocking snapshot finds the same difference from
 // the same table version twice. The connector has caught up in between, so concurrent DDL is not the cause.
-func (r *snapshotRetries) limitBlocking(err error, rows int64) error {
+func (r *snapshotRetries) limitBlocking(err error, rows int64, newest schema.Version) error {
 	differs, ok := errors.AsType[*snapshot.DefinitionError](err)
+	if source.IsNoSuchTable(err) {
+		differs, ok = &snapshot.DefinitionError{Version: newest, Difference: "the server has no such table"}, true
+	}
 	if table, named := errors.AsType[*snapshot.TableError](err); ok && named && errors.Is(err, snapshot.ErrChanged) {
 		if *differs == r.difference {
 			r.difference, r.failures = snapshot.DefinitionError{}, 0
