@@ -6,6 +6,7 @@ import (
 
 	"cdcd/binlog"
 	"cdcd/event"
+	"cdcd/internal/archive"
 	"cdcd/internal/position"
 	"cdcd/internal/problem"
 	"cdcd/source"
@@ -28,9 +29,18 @@ func (r *runner) explainSwitchover(ctx context.Context, login source.Config, err
 	if queryErr != nil || continueErr != nil || v.Outcome != position.Purged || !server.Own(v.Start).Empty() || !v.Lost.Without(server.Own(v.Lost)).Empty() {
 		return err
 	}
-	end := v.Start.Union(v.Lost).String()
+	lost := v.Lost
+	if gap, ok := errors.AsType[*archive.GapError](err); ok && gap.To.GTIDs != nil { // the archive has the later ones
+		if missing, err := position.ParseSet(event.MySQL, gap.To.GTIDs.String()); err == nil {
+			lost = lost.Without(lost.Without(missing))
+		}
+	}
+	if lost.Empty() {
+		return err
+	}
+	end := v.Start.Union(lost).String()
 	return problem.Kind{
 		Code:   "position.switchover",
-		Advice: problem.Advise("Skip only those with %s, then run %s", problem.ResetToPosition(end), problem.Repair()),
-	}.Errorf("%w: it has all changes of the previous server, but has purged its own transactions %s, as after a blue/green switchover", binlog.ErrPurged, v.Lost)
+		Advice: problem.Advise("Skip only those with %s, then run %s, because they may have changed captured tables", problem.ResetToPosition(end), problem.Repair()),
+	}.Errorf("%w: it has all changes of the previous server, but has purged its own transactions %s, as after a blue/green switchover", binlog.ErrPurged, lost)
 }
