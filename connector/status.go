@@ -98,6 +98,7 @@ type statusBoard struct {
 	signals atomic.Pointer[event.Signals]
 	// snapshotLetters belongs to the same state. It is stored before signals, and loaded after it.
 	snapshotLetters atomic.Int64
+	withheldReads   atomic.Int64
 }
 
 func (b *statusBoard) get() Status {

@@ -73,7 +73,7 @@ func (c *Connector) barrier(ctx context.Context, r repair.BarrierRequest) (repai
 	}
 	if r.Receipt != "" {
 		response.Request = jobs.DescribeRequest(c.status.signals.Load(), r.Receipt)
-		response.Request.SnapshotLetters = c.status.snapshotLetters.Load()
+		response.Request.SnapshotLetters, response.Request.WithheldRows = c.status.snapshotLetters.Load(), c.status.withheldReads.Load()
 		c.Status().addLiveProgress(response.Request)
 		for _, s := range c.listStalls() {
 			if s.Activity == stall.Snapshot {

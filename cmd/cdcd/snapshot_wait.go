@@ -40,7 +40,8 @@ type snapshotWaiter struct {
 	pending  bool // the connector may have an unfinished snapshot for the signal
 	accepted bool // the connector has stored the signal
 
-	lettersBefore int64 // the connector's count before it received the signal
+	lettersBefore  int64 // the connector's count before it received the signal
+	withheldBefore int64
 }
 
 func (w *snapshotWaiter) run(ctx context.Context) error {
@@ -105,7 +106,7 @@ func (w *snapshotWaiter) poll(ctx context.Context) (done bool, _ error) {
 		return true, errors.New("the outcome is unknown, because the connector has lost its record of the request, as after an offset reset; request the snapshot again")
 	}
 	if !w.pending {
-		w.lettersBefore = r.SnapshotLetters
+		w.lettersBefore, w.withheldBefore = r.SnapshotLetters, r.WithheldRows
 	}
 	err = w.control.sendSignal(ctx, w.report.Connector, w.signal)
 	if w.accepted, w.pending = err == nil, !isRejection(err); !w.pending {
@@ -119,7 +120,12 @@ func (w *snapshotWaiter) handleReceipt(r *repair.SnapshotRequest) (done bool, _ 
 	w.accepted, w.pending = true, r.State == repair.SnapshotRunning
 	w.report.State, w.report.Rows = r.State, r.Rows
 	w.report.DeadLetters = max(0, r.SnapshotLetters-w.lettersBefore)
+	w.withheldBefore = min(w.withheldBefore, r.WithheldRows) // a restart resets the count
 	switch {
+	case r.State == repair.SnapshotComplete && r.WithheldRows > w.withheldBefore:
+		w.report.State = repair.SnapshotIncomplete
+		return true, fmt.Errorf("the snapshot has ended, but it or a concurrent one read a table that cannot be published; run %s",
+			message.Command("marks list", "", w.report.Connector))
 	case r.State == repair.SnapshotComplete && w.report.DeadLetters > 0:
 		w.report.State = repair.SnapshotIncomplete
 		return true, fmt.Errorf("the snapshot has ended, but it or a concurrent one wrote %s instead of rows; run %s",

@@ -3,6 +3,7 @@ package mark
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"cdcd/internal/base/message"
 	"cdcd/internal/problem/frozen"
@@ -17,6 +18,7 @@ const (
 	ByDeletes   Remedy = "delete-extra" // cdcd verify --repair --delete-extra
 	ByRebuild   Remedy = "rebuild"      // deleting the topic, and then a repair
 	ByRestart   Remedy = "restart"      // a restart that reads the table's definition, and then a repair
+	ByChange    Remedy = "change"       // the change that lets a withheld table be published, and then a repair
 	BySnapshot  Remedy = "snapshot"
 	ByDismissal Remedy = "dismissal"
 
@@ -45,6 +47,8 @@ func (m Mark) Remedy() Remedy {
 	switch {
 	case m.Unverifiable == frozen.UnknownDefinition:
 		return ByRestart
+	case m.awaitsChange():
+		return ByChange
 	case m.Reason == Unverified && m.Refusal() == "":
 		return cmp.Or(m.Obstacle.Remedy, ByVerification)
 	case m.Reason == Unverified:
@@ -57,6 +61,11 @@ func (m Mark) Remedy() Remedy {
 		return BySnapshot
 	}
 	return ByDismissal
+}
+
+// awaitsChange reports whether a withheld table cannot be repaired yet. Its next row would undo a dismissal.
+func (m Mark) awaitsChange() bool {
+	return m.Reason == Skipped && strings.HasPrefix(m.Cause, frozen.Withheld) && m.Unverifiable != "" && m.Unverifiable != frozen.Unordered && m.allowsSnapshot()
 }
 
 // allowsSnapshot is false for an outbox, whose events a snapshot would repeat, and for an override, which
@@ -76,7 +85,7 @@ func (m Mark) Refusal() string { return cmp.Or(m.Unverifiable, m.Obstacle.Reason
 func (m Mark) FixCommand(connector string) string {
 	table := m.Output.Table.String()
 	switch remedy := m.Remedy(); remedy {
-	case ByRepair, ByRebuild, ByRestart, ByVerification:
+	case ByRepair, ByRebuild, ByRestart, ByChange, ByVerification:
 		switch {
 		case m.Reason != Unverified:
 			return message.Command("verify", "--marked --repair", connector)
@@ -109,6 +118,8 @@ func (m Mark) Steps(connector string) []Step {
 	switch m.Remedy() {
 	case ByRestart:
 		return []Step{{"Restart the connector, so that it reads the definition", control("restart")}}
+	case ByChange:
+		return []Step{{Text: "Make the change that the mark's cause names"}}
 	case ByRebuild:
 		return []Step{
 			{"Pause the connector, and let the consumers finish the topic", control("pause")},

@@ -33,3 +33,16 @@ func TestFixCommand(t *testing.T) {
 		}
 	}
 }
+
+func TestRemedy_WithheldTable(t *testing.T) {
+	f := func(m Mark, want Remedy) {
+		t.Helper()
+		m.Reason, m.Cause = Skipped, frozen.Withheld+"it has no key"
+		if got := m.Remedy(); got != want {
+			t.Errorf("%+v: got %s, want %s", m, got, want)
+		}
+	}
+	f(Mark{Unverifiable: frozen.Keyless}, ByChange)
+	f(Mark{}, ByRepair)
+	f(Mark{Unverifiable: "the table does not exist", Dropped: time.Now()}, ByDismissal)
+}

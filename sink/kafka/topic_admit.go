@@ -3,6 +3,7 @@ package kafka
 import (
 	"context"
 	"errors"
+	"maps"
 	"strings"
 	"time"
 
@@ -78,12 +79,20 @@ func (w *watch) findCollision(ctx context.Context, name string, exists bool) str
 		return ""
 	}
 	if time.Since(w.names.listedAt) >= listLifetime {
+		created := map[string]bool{}
+		w.withLock(func() {
+			for _, name := range w.names.admitted {
+				created[name] = w.k.topics[name] != nil || (w.topics[name] != nil && (w.topics[name].stored || w.topics[name].missing))
+			}
+		})
 		// Without the list, the creation reports a collision.
 		if resp, err := w.k.client.requestAny(ctx, &kmsg.MetadataRequest{Version: 7}); err == nil {
 			w.names.listed, w.names.listedAt = map[string]string{}, time.Now()
 			for _, t := range resp.(*kmsg.MetadataResponse).Topics {
 				w.names.listed[topicname.Fold(*t.Topic)] = *t.Topic
 			}
+			// The list is authoritative for the topics that had been created.
+			maps.DeleteFunc(w.names.admitted, func(_, name string) bool { return created[name] })
 		}
 	}
 	for _, names := range []map[string]string{w.names.listed, w.names.admitted} {

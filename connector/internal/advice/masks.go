@@ -7,6 +7,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/connector/layout"
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
@@ -25,7 +26,8 @@ func ExamineMasks(ctx context.Context, cfg config.Config, tables []*schema.Table
 			continue
 		}
 		if _, err := records.Encoder.Templates(t); err != nil {
-			found = append(found, event.Finding{Fatal: true, Text: fmt.Sprintf("cannot publish table %s: %v", t.ID, err)})
+			withheld := cfg.MarksFailedTables && problem.Of(err).Naming
+			found = append(found, event.Finding{Fatal: !withheld, Text: fmt.Sprintf("cannot publish table %s: %v", t.ID, err)})
 		}
 	}
 	return found

@@ -23,6 +23,7 @@ type Config struct {
 	Marks         *mark.Recorder
 	Verifications *auto.Scheduler
 	Logger        *zap.Logger
+	WithheldReads *atomic.Int64 // counts the snapshot rows of withheld tables; may be nil
 	// LoadHistory returns the schema history up to a version, and deletes the later ones.
 	LoadHistory func(context.Context, schema.Version) ([]*schema.Table, error)
 

@@ -11,6 +11,7 @@ import (
 	"cdcd/connector/internal/pipeline"
 	"cdcd/internal/mark"
 	"cdcd/internal/problem"
+	"cdcd/internal/problem/frozen"
 	"cdcd/schema"
 )
 
@@ -43,8 +44,8 @@ func (o *Observer) CreateKeylessTopics(ctx context.Context, tables []*schema.Tab
 	return nil
 }
 
-// mayWithhold reports whether a repair can replace the rows of a table later. That excludes events, as those of an
-// outbox, and a contract is a promise that only its owner may suspend.
+// mayWithhold reports whether a repair can publish the rows of a table later. It cannot restore the events of an
+// outbox or of a stream contract.
 func (w Withholder) mayWithhold(t *schema.Table) bool {
 	return !w.o.session.Connector.Filter.HasContract(t.ID) && slices.Contains(w.o.marks.Outputs(t.ID, mark.Values), mark.Output{Table: t.ID})
 }
@@ -57,6 +58,20 @@ func (w Withholder) isKeyless(t *schema.Table) bool {
 	return key.Topic != "" && key.Keys == ""
 }
 
+// findHiddenKey returns a column of the default record key that the column list excludes, or "".
+func (w Withholder) findHiddenKey(t *schema.Table) string {
+	cfg := w.o.session.Connector
+	if custom := cfg.Format.KeyColumns; custom != nil && len(custom(t)) > 0 {
+		return ""
+	}
+	for _, i := range t.Key {
+		if name := t.Columns[i].Name; !cfg.Filter.Column(t.ID, name) {
+			return name
+		}
+	}
+	return ""
+}
+
 func (w Withholder) admit(ctx context.Context, t *schema.Table) (r mark.Rejection, _ error) {
 	topic := w.o.marks.ChangeTopic(t)
 	if w.o.watch == nil || topic == "" || !w.mayWithhold(t) {
@@ -67,6 +82,9 @@ func (w Withholder) admit(ctx context.Context, t *schema.Table) (r mark.Rejectio
 
 // CheckTopic implements [pipeline.Withholder].
 func (w Withholder) CheckTopic(ctx context.Context, t *schema.Table) (*pipeline.Withheld, error) {
+	if column := w.findHiddenKey(t); column != "" && w.mayWithhold(t) {
+		return w.withhold(t, mark.Skipped, fmt.Errorf("its record key would reveal the hidden column %s; choose the key with message.key.columns", column)), nil
+	}
 	switch r, err := w.admit(ctx, t); {
 	case r.CollidesWith != "":
 		return w.withhold(t, mark.Skipped, fmt.Errorf("its topic collides with %s in Kafka; rename the table, or route it with a RegexRouter", r.CollidesWith)), nil
@@ -90,6 +108,7 @@ func (w Withholder) CheckError(t *schema.Table, err error) *pipeline.Withheld {
 func (w Withholder) withhold(t *schema.Table, reason mark.Reason, cause error) *pipeline.Withheld {
 	w.o.cfg.Logger.Warn("withholding the rows of a table; the other tables continue", zap.Stringer("table", t.ID), zap.Error(cause))
 	return &pipeline.Withheld{
-		Cause: mark.Cause{Reason: reason, Outputs: []mark.Output{{Table: t.ID}}}, Text: "the table's rows are withheld: " + cause.Error(),
+		Cause: mark.Cause{Reason: reason, Outputs: []mark.Output{{Table: t.ID}}}, Text: frozen.Withheld + cause.Error(),
+		Reads: w.o.cfg.WithheldReads,
 	}
 }

@@ -269,7 +269,7 @@ type tablePlan struct {
 
 // planFor returns the cached row encoder for a table definition, compiling it on first use.
 func (p *pipeline) planFor(ctx context.Context, t *schema.Table, op event.Op) (tablePlan, error) {
-	if plan, ok := p.plans[t]; ok {
+	if plan, ok := p.plans[t]; ok && !plan.needsRecheck() {
 		return plan, nil
 	}
 	return p.compilePlan(ctx, t, op)

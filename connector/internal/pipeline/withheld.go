@@ -3,6 +3,8 @@ package pipeline
 import (
 	"context"
 	"errors"
+	"sync/atomic"
+	"time"
 
 	"cdcd/event"
 	"cdcd/internal/mark"
@@ -23,12 +25,17 @@ type Withholder interface {
 type Withheld struct {
 	Cause mark.Cause
 	Text  string
+	Reads *atomic.Int64 // counts the snapshot rows; may be nil
 }
 
-// withheldPlan counts rows as a filter that drops them would, so that a split transaction resumes alike.
+// recheckInterval is how long a table stays withheld without DDL, because an operator can also end the cause in Kafka.
+const recheckInterval = time.Minute
+
+// withheldPlan writes no records. It returns the number of rows, from which a split transaction resumes.
 type withheldPlan struct {
 	*Withheld
 	marks *mark.Recorder
+	since time.Time
 }
 
 // Append implements [format.Plan].
@@ -36,7 +43,16 @@ func (p withheldPlan) Append(b *format.Batch, r *event.Rows) (int, error) {
 	p.marks.Repeat(p.Cause, p.Text, func() string { return txnIDOf(r) })
 	b.Dropped = 0
 	n, err := countRows(r)
+	if r.Op == event.Read && p.Reads != nil {
+		p.Reads.Add(n)
+	}
 	return int(n), err
+}
+
+// needsRecheck reports whether the plan has withheld its table for recheckInterval.
+func (p tablePlan) needsRecheck() bool {
+	withheld, ok := p.Plan.(withheldPlan)
+	return ok && time.Since(withheld.since) >= recheckInterval
 }
 
 // compileOrWithhold returns the result of compile, or a plan without records.
@@ -54,7 +70,7 @@ func (p *pipeline) compileOrWithhold(ctx context.Context, t *schema.Table, compi
 			return plan, err
 		}
 	}
-	return withheldPlan{withheld, p.Marks}, nil
+	return withheldPlan{withheld, p.Marks, time.Now()}, nil
 }
 
 // checkRepairTopic returns an error if the topic would reject the records of a repair.
@@ -65,6 +81,9 @@ func (p *pipeline) checkRepairTopic(ctx context.Context, r *Repair) error {
 	withheld, err := p.Withholder.CheckTopic(ctx, r.Table)
 	if withheld != nil {
 		return errors.New(withheld.Text)
+	}
+	if _, ok := p.plans[r.Table].Plan.(withheldPlan); ok && err == nil {
+		delete(p.plans, r.Table) // otherwise the next row would undo the repair
 	}
 	r.Response.Unavailable = err != nil
 	return err

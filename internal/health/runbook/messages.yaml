@@ -28,7 +28,7 @@
       match:
         - "hidden data could be published"
       remedy: >-
-        Make the named property cover [both names](guides/hiding.md#renames). If the new column holds other data, remove it from the property once the connector runs. To exempt a dropped column from a pattern, start the pattern with a lookahead such as `(?!shop\.users\.ssn$)`.
+        If a hidden column has joined the record key, name other columns in `message.key.columns`. After a rename, make the named property cover [both names](guides/hiding.md#renames). If the new column holds other data, remove it from the property once the connector runs. To exempt a dropped column from a pattern, start the pattern with a lookahead such as `(?!shop\.users\.ssn$)`.
 
 - title: Position errors
   subsection: true
@@ -132,7 +132,7 @@
         - "is larger than max.message.bytes"
         - "Kafka rejected a record of"
       remedy: >-
-        Raise the topic's limit, enable compression, set [`cdcd.large.values`](guides/large-values.md), or enable [dead letters](guides/dead-letters.md). Then restart the connector. No part of the transaction is visible. You can [find the row](guides/large-values.md#find-the-row). Kafka itself rejects the record if cdcd cannot read the limit, it was lowered, or the broker recompresses records because the topic's `compression.type` is not `producer`.
+        Raise the topic's limit, enable compression, set [`cdcd.large.values`](guides/large-values.md), or enable [dead letters](guides/dead-letters.md). Then restart the connector. No part of the transaction is visible. You can [find the row](guides/large-values.md#find-the-row); if the record is a schema change, set `include.schema.changes=false`. Kafka itself rejects the record if cdcd cannot read the limit, it was lowered, or the broker recompresses records because the topic's `compression.type` is not `producer`.
     - code: large.store
       match:
         - "waiting for the store of large values"
@@ -1789,7 +1789,7 @@
       match:
         - "a query is blocked by another session's lock"
       remedy: >-
-        The snapshot or backfill continues when the lock is released. Find its holder with `SHOW PROCESSLIST`, such as a session with `LOCK TABLES`, or DDL that waits for a transaction.
+        The query continues when the lock is released. Find its holder with `SHOW PROCESSLIST`, such as a session with `LOCK TABLES`, or DDL that waits for a transaction.
     - match:
         - "blocking snapshot aborted"
       remedy: >-

@@ -20,6 +20,8 @@ const (
 const (
 	// HidingEdit is for an edit that hides or reveals a column. Later causes do not replace it.
 	HidingEdit = "an edit changed which values are hidden"
+	// Withheld begins the cause for a table that the connector does not publish. The rest names the fix.
+	Withheld = "the table's rows are withheld: "
 	// LostNote is for an evicted note. It does not replace an earlier cause.
 	LostNote = "cdcd has lost a fact that it had stored about the topic"
 )

@@ -30,6 +30,8 @@ type SnapshotRequest struct {
 	TableExpected int64     `json:"tableExpected,omitempty"` // the server's estimate, or 0
 	// SnapshotLetters counts the dead letters of all snapshots that the connector has ever taken.
 	SnapshotLetters int64 `json:"snapshotLetters,omitempty"`
+	// WithheldRows counts the snapshot rows that the connector has withheld since it started on its node.
+	WithheldRows int64 `json:"withheldRows,omitempty"`
 	// Delay is the error that the connector is retrying.
 	Delay string `json:"delay,omitempty"`
 	// LockWait describes the database lock that a healthy connector waits for.

@@ -145,6 +145,7 @@ func (c *connector) readReports() map[tableID]oracle.Report {
 		r := reports[m.Output.Table]
 		r.Doubts, r.Remedies = append(r.Doubts, m.Reason+": "+m.Cause), append(r.Remedies, oracle.Remedy{Steps: m.Steps, Command: m.Fix})
 		r.NeedsOperator = r.NeedsOperator || m.needsOperator()
+		r.AwaitsKey = r.AwaitsKey || (len(m.Steps) > 0 && strings.HasPrefix(m.Steps[0].Text, "Make the change") && strings.Contains(m.Cause, "add a primary key"))
 		reports[m.Output.Table] = r
 	}
 	for _, v := range runs.Outputs {

@@ -29,7 +29,7 @@ var deletesTopic = regexp.MustCompile(`^Delete topic (\S+) and the consumers' st
 func (r *run) listProcedures(reports map[tableID]oracle.Report) []*procedure {
 	all := map[string]*procedure{}
 	for id, report := range reports {
-		if r.findActive(id.DB) == nil {
+		if r.findActive(id.DB) == nil || report.AwaitsKey {
 			continue
 		}
 		for _, remedy := range report.Remedies {

@@ -149,18 +149,28 @@ func TestInit_WithholdsAwkwardNames(t *testing.T) {
 	other, long := f.db+"_order", strings.Repeat("表", 50)
 	f.createCounted(3, "order_items", "people")
 	f.exec("CREATE DATABASE "+other, "CREATE TABLE "+other+".items AS SELECT * FROM order_items", "ALTER TABLE "+other+".items ADD PRIMARY KEY (id)", "ALTER TABLE people ADD 姓名 INT")
-	name, out := f.addInitConnector("--tables", f.db+".*,"+other+".*", "--registry", registrytest.Start(t).URL())
+	name, out := f.addInitConnector("--tables", f.db+".*,"+other+".*", "--registry", registrytest.Start(t).URL(), "--hide", "note")
 	if !strings.Contains(out, "collides with") {
 		t.Errorf("cdcd init does not warn:\n%s", out)
 	}
 	f.start()
 	f.exec("ALTER TABLE people ADD 地址 INT", "UPDATE people SET 地址 = id", "CREATE TABLE "+long+" (id INT PRIMARY KEY)", "INSERT "+long+" VALUES (1)")
-	for _, m := range f.AwaitMarks(name, "items skipped", "people skipped", long+" skipped").Marks {
-		t.Logf("%s: %s; %s", m.Output, m.Cause, m.Fix)
+	f.exec("CREATE TABLE keyed (note VARCHAR(9) PRIMARY KEY, n INT)", "INSERT keyed VALUES ('hidden', 1)")
+	for _, m := range f.AwaitMarks(name, "items skipped", "keyed skipped", "people skipped", long+" skipped").Marks {
+		if !strings.HasSuffix(m.Fix, "--marked --repair") {
+			t.Errorf("%s: %s: the fix is %s", m.Output, m.Cause, m.Fix)
+		}
+	}
+	if out, err := f.Command("snapshot", name, f.db+".people"); err == nil || !strings.Contains(out, "cannot be published") {
+		t.Errorf("the snapshot of a withheld table: %v\n%s", err, out)
 	}
 	f.exec("INSERT order_items VALUES (4, 'later')")
 	f.Until(time.Minute, "the other table continues", func() bool { return f.countRecords(name, "order_items") == 4 })
 
+	if records, _ := f.kafka.Read(t.Context(), f.topic(name, "keyed")); len(records) > 0 {
+		t.Error("a record key reveals a hidden column")
+	}
+	f.exec("DROP TABLE keyed")
 	f.exec("RENAME TABLE "+other+".items TO "+other+".lines_, "+long+" TO short", "ALTER TABLE people RENAME COLUMN 地址 TO address")
 	f.awaitRepairs(name)
 }
@@ -193,7 +203,7 @@ func TestSwitchover_AdviceSkipsNothingElse(t *testing.T) {
 	f.Connector(name, f.properties(name, props))
 	f.Start()
 	reason := f.AwaitFailure(time.Minute, name)
-	advice := regexp.MustCompile(`Skip only those with (.*), then run (.*)`).FindStringSubmatch(reason)
+	advice := regexp.MustCompile(`Skip only those with (.*), then run (.*), because`).FindStringSubmatch(reason)
 	if advice == nil {
 		t.Fatalf("the error has no reset: %s", reason)
 	}
@@ -204,4 +214,18 @@ func TestSwitchover_AdviceSkipsNothingElse(t *testing.T) {
 	if n := f.countRecords(f.db, "orders"); n != 5 {
 		t.Errorf("the topic has %d records, want 5", n)
 	}
+}
+
+func TestBlockingSnapshot_EndsWithoutItsTable(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, setup{})
+	f.createCounted(3, "gone", "kept")
+	name := f.addConnector("a", nil)
+	f.start()
+	f.exec("SET sql_log_bin = 0", "DROP TABLE gone", "SET sql_log_bin = 1")
+	if out, err := f.Command("snapshot", name, f.db+".gone", "--blocking", "--timeout", "20s"); err == nil || !strings.Contains(out, "the server has no such table") {
+		t.Fatalf("%v: %s", err, out)
+	}
+	f.exec("INSERT kept VALUES (4, 'later')")
+	f.Until(time.Minute, "the other table continues", func() bool { return f.countRecords(name, "kept") == 4 })
 }

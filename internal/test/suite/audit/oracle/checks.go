@@ -43,6 +43,7 @@ type Report struct {
 	Remedies []Remedy // the printed ways to end them
 	// NeedsOperator means that cdcd has announced that it will not repair the topic by itself.
 	NeedsOperator bool
+	AwaitsKey     bool // the remedy starts with a primary key
 	LastResult    string
 }
 
@@ -106,6 +107,9 @@ func CheckRepaired(c Comparison, r Report) *Finding {
 
 // CheckRemedied applies after the printed remedies.
 func CheckRemedied(c Comparison, r Report) *Finding {
+	if r.AwaitsKey && c.table.KeyColumns() == nil { // only the generator's DDL can add one
+		return nil
+	}
 	if !r.IsClean() {
 		return FailedRemedy.Failf("%s; %q remains after %q; %s", c, r.Doubts, r.Remedies, r.LastResult)
 	}
