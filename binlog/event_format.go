@@ -3,7 +3,6 @@ package binlog
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"strings"
@@ -28,12 +27,12 @@ type formatDescription struct {
 func parseFormat(body []byte) (*formatDescription, error) {
 	f := fields.Reader{Data: body}
 	if v := f.U16(); f.Err == nil && v != 4 {
-		return nil, fmt.Errorf("binlog format version %d is not supported, only 4 (MySQL 5.0 and later)", v)
+		return nil, problem.Errorf("binlog.undecodable", "binlog format version %d is not supported, only 4 (MySQL 5.0 and later)", v)
 	}
 	version := f.Bytes(50)
 	created := f.U32()
 	if n := f.U8(); f.Err == nil && n != headerSize {
-		return nil, fmt.Errorf("binlog header length %d is not supported, only %d", n, headerSize)
+		return nil, problem.Errorf("binlog.undecodable", "binlog header length %d is not supported, only %d", n, headerSize)
 	}
 	rest := f.Rest()
 	if f.Err != nil || len(rest) < 5+int(typeTableMap) {
@@ -90,7 +89,7 @@ func (d *formatDescription) verifyChecksum(h *header, raw []byte) (end int, err 
 }
 
 var (
-	errNoFormat = errors.New("the binlog stream does not begin with a format description event")
+	errNoFormat = problem.New("binlog.undecodable", "the binlog stream does not begin with a format description event")
 	errChecksum = problem.New("binlog.undecodable", "corrupt event: checksum mismatch")
 )
 

@@ -2,12 +2,12 @@ package binlog
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
 
 	"cdcd/binlog/internal/fields"
+	"cdcd/internal/problem"
 )
 
 // fragmentedEvent reassembles a rows event that the server split into fragments (MariaDB 12.3,
@@ -19,7 +19,7 @@ type fragmentedEvent struct {
 	start       uint64 // binlog offset of the first fragment
 }
 
-var errFragments = errors.New("incomplete or invalid fragmented rows event")
+var errFragments = problem.New("binlog.undecodable", "incomplete or invalid fragmented rows event")
 
 // onFragment handles PARTIAL_ROW_DATA_EVENT. Its fields are the fragment count, the fragment
 // number, flags, the total event size (first fragment only) and the data. Source: MariaDB

@@ -292,7 +292,7 @@ func (r *reader) handleEventError(ctx context.Context, err error, start uint64, 
 		}
 		if err != nil {
 			r.deferred = &deferredEvent{q, start, body}
-			return r.annotateError(start, fmt.Errorf("look up table %s on the server: %w", q.table, err))
+			return r.annotateError(start, fmt.Errorf("cannot look up table %s on the server: %w", q.table, err))
 		}
 		if len(r.lookups) >= maxLookups {
 			clear(r.lookups)

@@ -6,6 +6,7 @@ import (
 
 	"cdcd/binlog/internal/column"
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
@@ -32,7 +33,7 @@ type rowsPlan struct {
 func compileRows(m *schema.TableMap, t *schema.Table) (*rowsPlan, error) {
 	hidden := t.Hidden(m)
 	if len(m.Columns)-hidden != len(t.Columns) {
-		return nil, fmt.Errorf("table %s has %d columns in the binlog but %d in its definition stored by cdcd (version %d)",
+		return nil, problem.Errorf("table.definition", "table %s has %d columns in the binlog but %d in its definition stored by cdcd (version %d)",
 			t.ID, len(m.Columns), len(t.Columns), t.Version)
 	}
 	p := &rowsPlan{columns: make([]column.Decoder, len(t.Columns)), hidden: hidden}

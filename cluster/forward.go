@@ -123,7 +123,7 @@ type confirmRequest struct {
 // during the call. The check does not rely on clocks.
 func (n *Node) Confirm(ctx context.Context, connector string, g offsets.Generation) error {
 	if _, err := callLeader(ctx, n, "confirm", (*Node).serveConfirm, confirmRequest{connector, g, n.cfg.NodeID}); err != nil {
-		return fmt.Errorf("confirm with the leader that connector %s is still assigned to this node (assignment %d): %w", connector, g, err)
+		return fmt.Errorf("cannot confirm with the leader that connector %s is still assigned to this node (assignment %d): %w", connector, g, err)
 	}
 	return nil
 }
@@ -152,7 +152,7 @@ func (n *Node) waitForIndex(ctx context.Context, index uint64) error {
 		case <-n.failing:
 			return n.fatalError()
 		case <-ctx.Done():
-			return fmt.Errorf("wait for entry %d of the raft log: %w", index, context.Cause(ctx))
+			return fmt.Errorf("this node has not yet applied entry %d of the raft log: %w", index, context.Cause(ctx))
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"sync"
@@ -41,7 +42,7 @@ func (f *fsm) Apply(l *raft.Log) any {
 	}
 	c, err := offsets.Decode(l.Data)
 	if err != nil {
-		f.halted = fmt.Errorf("read entry %d of the raft log: %w", l.Index, err)
+		f.halted = fmt.Errorf("cannot read entry %d of the raft log: %w", l.Index, adviseIfCorrupt(err))
 		f.fail(f.halted)
 		return f.halted
 	}
@@ -55,6 +56,14 @@ func (f *fsm) Apply(l *raft.Log) any {
 		f.onDelete(deletion.Connector)
 	}
 	return nil
+}
+
+// adviseIfCorrupt adds the next step to an error about corrupt raft data.
+func adviseIfCorrupt(err error) error {
+	if !errors.Is(err, offsets.ErrCorrupt) {
+		return err
+	}
+	return fmt.Errorf("%w; treat this node as lost (docs/guides/disasters.md#lost-node)", err)
 }
 
 // Snapshot returns a copy of the cluster state for raft to persist.
@@ -75,7 +84,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err != nil {
-		f.halted = fmt.Errorf("restore a raft snapshot: %w", err)
+		f.halted = fmt.Errorf("cannot restore a raft snapshot: %w", adviseIfCorrupt(err))
 		f.fail(f.halted)
 		return f.halted
 	}

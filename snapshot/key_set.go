@@ -21,6 +21,12 @@ import (
 // ErrInvalidKey means that rows cannot be selected by the given columns or values.
 var ErrInvalidKey = errors.New("invalid row key")
 
+// The next steps for an ErrInvalidKey.
+const (
+	adviceStaleKey = "; if the table was altered, retry when the connector has caught up"
+	adviceOtherKey = "; repair the table with a snapshot instead"
+)
+
 const (
 	nullLiteral    = "NULL"
 	invalidLiteral = "INVALID" // stands for every invalid date, and is not SQL
@@ -43,19 +49,19 @@ type KeySet struct {
 // all keys. An error wraps ErrInvalidKey, and contains no value.
 func NewKeySet(t *schema.Table, columns []int, keys [][]event.Value) (*KeySet, error) {
 	if len(columns) == 0 {
-		return nil, fmt.Errorf("%w: table %s: no key columns were given to select its rows", ErrInvalidKey, t.ID)
+		return nil, fmt.Errorf("%w: table %s: the repair or verification names no key columns to select its rows", ErrInvalidKey, t.ID)
 	}
 	s := &KeySet{table: t, columns: columns, index: make(map[string]int, len(keys))}
 	for n, i := range columns {
 		if i < 0 || i >= len(t.Columns) || slices.Contains(columns[:n], i) {
-			return nil, fmt.Errorf("%w: table %s: unknown or repeated key column", ErrInvalidKey, t.ID)
+			return nil, fmt.Errorf("%w: table %s: unknown or repeated key column in a repair or verification"+adviceStaleKey, ErrInvalidKey, t.ID)
 		}
 		p, ordered := newKeyPart(t, i)
 		if p.literal == nil {
-			return nil, fmt.Errorf("%w: table %s: cannot select rows by column %s of type %s", ErrInvalidKey, t.ID, t.Columns[i].Name, t.Columns[i].TypeText)
+			return nil, fmt.Errorf("%w: table %s: cannot select rows by column %s of type %s"+adviceOtherKey, ErrInvalidKey, t.ID, t.Columns[i].Name, t.Columns[i].TypeText)
 		}
 		if hasUncertainLabels(&t.Columns[i]) && !slices.Contains(t.Key, i) { // rows contain its labels, not its numbers
-			return nil, fmt.Errorf("%w: table %s: cannot select rows by column %s, because an ENUM or SET label contains '?', which may stand for another character", ErrInvalidKey, t.ID, t.Columns[i].Name)
+			return nil, fmt.Errorf("%w: table %s: cannot select rows by column %s, because an ENUM or SET label contains '?', which may stand for another character"+adviceOtherKey, ErrInvalidKey, t.ID, t.Columns[i].Name)
 		}
 		if !ordered && p.compare != nil { // the server compares the bare number inexactly
 			p.name = p.selectExpr
@@ -138,14 +144,14 @@ func isASCII(text string) bool {
 
 func (s *KeySet) addKey(values []event.Value) error {
 	if len(values) != len(s.parts) {
-		return fmt.Errorf("%w: table %s: a key has %d values for %d key columns", ErrInvalidKey, s.table.ID, len(values), len(s.parts))
+		return fmt.Errorf("%w: table %s: a key to repair or verify has %d values for %d key columns"+adviceStaleKey, ErrInvalidKey, s.table.ID, len(values), len(s.parts))
 	}
 	key := make(Key, len(values))
 	for n := range values {
 		def := &s.table.Columns[s.columns[n]]
 		var ok bool
 		if key[n], ok = s.formatLiteral(n, &values[n]); !ok || (key[n] != invalidLiteral && !isValidKeyValue(def, &values[n])) {
-			return fmt.Errorf("%w: table %s: a key's value is not valid for the type of column %s", ErrInvalidKey, s.table.ID, def.Name)
+			return fmt.Errorf("%w: table %s: a key to repair or verify has a value that is not valid for the type of column %s"+adviceStaleKey, ErrInvalidKey, s.table.ID, def.Name)
 		}
 	}
 	if _, repeated := s.index[key.mapKey()]; !repeated {

@@ -11,7 +11,7 @@ import (
 var (
 	errColumnType = errors.New("unsupported column type for a snapshot")
 	errLength     = errors.New("invalid value length for the column type in the snapshot query's result")
-	errKeyText    = errors.New("a key value cannot be converted to UTF-8 without loss, so the snapshot cannot read the rows in key order")
+	errKeyText    = errors.New("a key value cannot be converted to UTF-8 without loss, so the snapshot cannot read the rows in key order; correct the value, or convert the column to utf8mb4")
 )
 
 // textColumn describes how to select one column and decode its text values. Fields that do not
@@ -49,7 +49,7 @@ func (c *textColumn) compile(def *schema.Column) error {
 	case schema.TypeYear, schema.TypeDate, schema.TypeTime, schema.TypeDatetime, schema.TypeTimestamp:
 		return c.compileTemporal(def)
 	case schema.TypeUnknown:
-		return fmt.Errorf("%w: %s", errColumnType, def.TypeText)
+		return fmt.Errorf("%w: %s; exclude the table, or report a bug", errColumnType, def.TypeText)
 	default:
 		c.compileBytes(def)
 	}

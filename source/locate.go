@@ -30,7 +30,7 @@ func Locate(ctx context.Context, cfg Config, text string) (event.Position, error
 	}
 	srv, err := Dial(ctx, cfg)
 	if err != nil {
-		return pos, fmt.Errorf("verify position %s on the server: %w", pos, err)
+		return pos, fmt.Errorf("cannot verify position %s on the server: %w", pos, err)
 	}
 	defer func() { _ = srv.Close() }()
 	info, err := srv.Inspect(ctx)

@@ -38,7 +38,7 @@ func charsetNamed(name string) (*charset, error) {
 	if t, ok := tableNamed(name); ok {
 		return &charset{transcode: t.transcode, ascii: t.isASCIICompatible()}, nil
 	}
-	return nil, fmt.Errorf("character set %q is not supported", name)
+	return nil, fmt.Errorf("character set %q is not supported; exclude the table, or report a bug", name)
 }
 
 // ToUTF8 converts text from the named character set to UTF-8. If the character set is unknown,

@@ -1,11 +1,11 @@
 package column
 
 import (
-	"errors"
 	"fmt"
 
 	"cdcd/event"
 	"cdcd/internal/base/decimal"
+	"cdcd/internal/problem"
 	"cdcd/schema"
 )
 
@@ -36,7 +36,7 @@ const (
 // decodeFunc decodes one non-NULL value from the cursor into v. Errors never contain the value.
 type decodeFunc func(c *Decoder, r *Cursor, v *event.Value) error
 
-var errColumnType = errors.New("the column type in the binlog does not match the table definition stored by cdcd")
+var errColumnType = problem.New("table.definition", "the column type in the binlog does not match the table definition stored by cdcd")
 
 // Compile returns the decoder for column i.
 func Compile(def *schema.Column, w schema.WireColumn, meta *schema.Metadata, i int) (Decoder, error) {

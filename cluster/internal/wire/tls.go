@@ -106,7 +106,7 @@ func (k *keyMaterial) verifiedChains(chain []*x509.Certificate, usage x509.ExtKe
 	}
 	chains, err := chain[0].Verify(x509.VerifyOptions{Roots: k.roots, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{usage}})
 	if err != nil {
-		return nil, fmt.Errorf("verify the certificate of %s, signed by %q, against the CA in %s: %w", formatSANs(chain[0]), chain[0].Issuer, k.files.CA, err)
+		return nil, fmt.Errorf("cannot verify the certificate of %s, signed by %q, against the CA in %s: %w", formatSANs(chain[0]), chain[0].Issuer, k.files.CA, err)
 	}
 	return chains, nil
 }
