@@ -111,7 +111,7 @@ func Open(ctx context.Context, cfg Config) (*Server, error) {
 	var lc net.ListenConfig
 	l, err := lc.Listen(ctx, "tcp", cfg.Listen)
 	if err != nil {
-		return nil, fmt.Errorf("listen for HTTP on %s: %w", cfg.Listen, err)
+		return nil, fmt.Errorf("cannot listen for HTTP on %s: %w", cfg.Listen, err)
 	}
 	log := cfg.logger()
 	local := l.Addr().(*net.TCPAddr).IP.IsLoopback()

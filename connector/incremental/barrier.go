@@ -108,7 +108,7 @@ func (h *requestHandler) awaitPosition(ctx context.Context, position event.Posit
 			err = source.ErrNoResponse
 		}
 		if err != nil {
-			return position, false, requestError{fmt.Errorf("query the end of the binlog: %w", err), ErrBusy}
+			return position, false, requestError{fmt.Errorf("cannot query the end of the binlog: %w", err), ErrBusy}
 		}
 	}
 	b := newPendingBarrier(ctx, nil)

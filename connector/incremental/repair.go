@@ -98,7 +98,7 @@ func (h *requestHandler) repairKeys(ctx context.Context, r repair.Request) (resp
 		return response, classifyReadError(r.Table, err)
 	}
 	if err := job.encodeKeys(ctx, uncommitted, committed, meta); err != nil {
-		return response, requestError{fmt.Errorf("encode the rows of table %s: %w", r.Table, err), ErrBusy}
+		return response, requestError{fmt.Errorf("cannot encode the rows of table %s: %w", r.Table, err), ErrBusy}
 	}
 	if err := h.awaitCommit(ctx, b, end); err != nil {
 		return response, requestError{fmt.Errorf("the repair is not confirmed, because the connector lags or restarts: %w; send it again", err), ErrUnsettled}
@@ -110,7 +110,7 @@ func classifyReadError(table schema.ID, err error) error {
 	if errors.Is(err, errNotInnoDB) { // omit the ErrChanged that accompanies it
 		return rejectRepair(problem.Locatef("table %s: %w", table, errNotInnoDB))
 	}
-	err = fmt.Errorf("read table %s: %w", table, err)
+	err = fmt.Errorf("cannot read table %s: %w", table, err)
 	if errors.Is(err, snapshot.ErrTooManyRows) || (isPermanent(err) && !errors.Is(err, snapshot.ErrChanged)) {
 		return rejectRepair(err)
 	}

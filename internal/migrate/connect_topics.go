@@ -44,7 +44,7 @@ func (t connectTopic) scan(ctx context.Context, visit func(partition int, r *kaf
 		err = fmt.Errorf("%w; check its name, and the brokers in cdcd.yaml", err)
 	}
 	if err != nil {
-		return fmt.Errorf("read Kafka Connect's topic %s: %w", t.name, err)
+		return fmt.Errorf("cannot read Kafka Connect's topic %s: %w", t.name, err)
 	}
 	return nil
 }

@@ -62,7 +62,7 @@ func (d *database) listDumps(ctx context.Context, ignored []uint) (dumps []strin
 	}
 	rows, err := d.QueryNamed(ctx, query)
 	if err != nil {
-		return nil, fmt.Errorf("list the binlog connections: %w", err)
+		return nil, fmt.Errorf("cannot list the binlog connections: %w", err)
 	}
 	user := ""
 	for _, row := range rows {
@@ -136,7 +136,7 @@ func (d *database) readBacklog(ctx context.Context, from offset) (b backlog, err
 		return nil
 	})
 	if err != nil {
-		return b, fmt.Errorf("read the binlog after %s: %w", from, err)
+		return b, fmt.Errorf("cannot read the binlog after %s: %w", from, err)
 	}
 	if needsStart {
 		b.start = newOffset(b.end.File, b.end.Offset, last.GTIDs)

@@ -76,7 +76,7 @@ func (m *exportOrigin) inspect(ctx context.Context) (err error) {
 	}
 	id, err := kafka.ClusterID(ctx, m.Kafka)
 	if err != nil {
-		return fmt.Errorf("read the ID of the Kafka cluster: %w", err)
+		return fmt.Errorf("cannot read the ID of the Kafka cluster: %w", err)
 	}
 	return m.checkKafkaCluster(id, cdcd.Kafka)
 }

@@ -128,7 +128,7 @@ func (m *move) carryChange(row releaseChange, o options) bool {
 func (m *move) checkRecords(ctx context.Context) error {
 	tables, err := m.db.loadTables(ctx)
 	if err != nil {
-		return fmt.Errorf("read the table definitions: %w", err)
+		return fmt.Errorf("cannot read the table definitions: %w", err)
 	}
 	return m.reportRemaining(listColumns(tables, &m.db.config.Format, m.config))
 }

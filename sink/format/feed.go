@@ -53,7 +53,7 @@ func (f *feed) appendRecord(b *Batch, key, value *shape.Value, number int) error
 		err = b.appendRecord(state, number, nil, false)
 	}
 	if err != nil {
-		return fmt.Errorf("encode a metadata record for topic %s: %w", f.topic, err)
+		return fmt.Errorf("cannot encode a metadata record for topic %s: %w", f.topic, err)
 	}
 	return nil
 }

@@ -111,7 +111,7 @@ func newKafka(ctx context.Context, c Config, cl *client) *Kafka {
 func (k *Kafka) connect(ctx context.Context) error {
 	err := k.initProducer(ctx)
 	if err = k.handleControlError("producer id", err); err != nil && (ctx.Err() != nil || Classify(Write, err) == Fatal) {
-		return failure().Errorf("sink: connect to Kafka at %s: %w", brokerList(k.cfg.Brokers), markRetryable(err))
+		return failure().Errorf("sink: cannot connect to Kafka at %s: %w", brokerList(k.cfg.Brokers), markRetryable(err))
 	}
 	return nil
 }

@@ -80,7 +80,7 @@ func (r *Reader) read(ctx context.Context, from int64, wait time.Duration, f fun
 func (r *Reader) findLeader(ctx context.Context) (*partitionReader, error) {
 	resp, err := r.client.fetchMetadata(ctx, []string{r.topic})
 	if err != nil {
-		return nil, fmt.Errorf("request metadata from %s for topic %s: %w", brokerList(r.cfg.Brokers), r.topic, err)
+		return nil, fmt.Errorf("cannot request metadata from %s for topic %s: %w", brokerList(r.cfg.Brokers), r.topic, err)
 	}
 	l, err := r.client.newPartitionReader(r.topic, &resp.Topics[0])
 	if errors.Is(err, kafkago.UnknownTopicOrPartition) {

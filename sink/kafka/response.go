@@ -135,7 +135,7 @@ func (k *Kafka) handleFailedBatch(p *partition, class Class) {
 	if p.needsSplit() {
 		if anyMaybeWritten(p.window[1:]) {
 			// The halves would change which batches the broker recognizes as duplicates.
-			k.fail(target.Retryable("sink", failure().Errorf("sink: write to %s-%d: %w", p.topic.name, p.index, p.outcome)))
+			k.fail(target.Retryable("sink", failure().Errorf("sink: cannot write to %s-%d: %w", p.topic.name, p.index, p.outcome)))
 			return
 		}
 		if k.halveOldest(p) == nil {

@@ -34,7 +34,7 @@ func Peek(ctx context.Context, c TxnConfig) (target.Peeked, error) {
 			last = err // prefer a real error to one caused by cancellation
 		}
 		if ctx.Err() != nil || Classify(Write, err) == Fatal {
-			return p, failure().Errorf("sink: read %s in Kafka at %s: %w", target.StateTopic(c.Connector), brokerList(c.Brokers), addFixHint(last, c.TransactionalID()))
+			return p, failure().Errorf("sink: cannot read %s in Kafka at %s: %w", target.StateTopic(c.Connector), brokerList(c.Brokers), addFixHint(last, c.TransactionalID()))
 		}
 		_ = retry.Sleep(ctx, retryDelay(n))
 	}

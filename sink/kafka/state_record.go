@@ -110,7 +110,7 @@ func parseTable(key string, value []byte) (target.TableRecord, error) {
 	}
 	t := target.TableRecord{Version: event.TableVersion(n)}
 	if t.Data, err = decompressValue(value, maxTable); err != nil {
-		return t, fmt.Errorf("decompress table definition %s in the state topic: %w", key, err)
+		return t, fmt.Errorf("cannot decompress table definition %s in the state topic: %w", key, err)
 	}
 	if checksum(t.Data) != sum {
 		return t, problem.Errorf("state.corrupt", "table definition %s in the state topic: unexpected checksum %s: another program wrote or modified the record", key, checksum(t.Data))

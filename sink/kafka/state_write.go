@@ -68,7 +68,7 @@ func (t *Transactional) stateRecord(s event.State) target.StateRecord {
 func (t *Transactional) encodeState(s event.State) (key, value []byte) {
 	value, err := marshalState(t.stateRecord(s))
 	if err != nil {
-		t.k.fail(failure().Errorf("sink: encode the record for the state topic: %w", err))
+		t.k.fail(failure().Errorf("sink: cannot encode the record for the state topic: %w", err))
 	}
 	return []byte(stateKey), value
 }

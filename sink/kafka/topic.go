@@ -215,7 +215,7 @@ func (k *Kafka) createTopic(ctx context.Context, controller int32, t kmsg.Create
 		return err
 	}
 	if err := k.checkCreated(&results[0]); err != nil {
-		return fmt.Errorf("create topic %s with topic.creation.%s.*: %w", t.Topic, group, err)
+		return fmt.Errorf("cannot create topic %s with topic.creation.%s.*: %w", t.Topic, group, err)
 	}
 	return kafkago.LeaderNotAvailable
 }

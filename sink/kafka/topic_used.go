@@ -50,7 +50,7 @@ func (k *Kafka) filterUsed(ctx context.Context, topics []string, before time.Tim
 			return used, nil
 		}
 		if time.Now().After(deadline) || retry.Sleep(ctx, retryDelay(n)) != nil {
-			return nil, target.Retryable("sink", problem.Errorf("kafka.topic-check", "sink: check whether the topics have records: %w", err))
+			return nil, target.Retryable("sink", problem.Errorf("kafka.topic-check", "sink: cannot determine whether the topics have records: %w", err))
 		}
 	}
 }

@@ -127,7 +127,7 @@ func OpenTransactional(ctx context.Context, c TxnConfig) (*Transactional, error)
 	if err := t.connect(ctx); err != nil {
 		t.k.stop(err)
 		cl.close()
-		return nil, failure().Errorf("sink: connect to Kafka at %s: %w", brokerList(c.Brokers), markRetryable(err))
+		return nil, failure().Errorf("sink: cannot connect to Kafka at %s: %w", brokerList(c.Brokers), markRetryable(err))
 	}
 	t.k.spawn(t.k.controlLoop)
 	return t, nil

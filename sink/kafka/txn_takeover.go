@@ -34,7 +34,7 @@ func (t *Transactional) Takeover(ctx context.Context, o target.Owner) error {
 	}
 	grant, err := o.Begin(ctx, claim)
 	if err != nil {
-		return failure().Errorf("sink: register this node as the producer for transactional id %s: %w", t.id, err)
+		return failure().Errorf("sink: cannot register this node as the producer for transactional id %s: %w", t.id, err)
 	}
 	t.batcher.markStamp = last.MarkStamp
 	t.startSession(owner, grant)

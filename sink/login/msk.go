@@ -32,7 +32,7 @@ func (a *AWS) SignLogin(ctx context.Context, host string) ([]byte, error) {
 	}
 	signed, _, err := v4.NewSigner().PresignHTTP(ctx, c.toSDK(), request, fmt.Sprintf("%x", sha256.Sum256(nil)), "kafka-cluster", region, time.Now())
 	if err != nil {
-		return nil, fmt.Errorf("sign the AWS_MSK_IAM login: %w", err)
+		return nil, fmt.Errorf("cannot sign the AWS_MSK_IAM login: %w", err)
 	}
 	_, rawQuery, _ := strings.Cut(signed, "?")
 	query, _ := url.ParseQuery(rawQuery) // The signer has just encoded it.

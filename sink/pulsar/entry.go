@@ -110,7 +110,7 @@ func (d *entryDecoder) decodeValues(e *entry, visit func(metadata protoMessage, 
 	}
 	data, err := d.decompress(e)
 	if err != nil {
-		return fmt.Errorf("decompress entry %s: %w", e.id, err)
+		return fmt.Errorf("cannot decompress entry %s: %w", e.id, err)
 	}
 	count := e.metadata.number(fieldBatchSize)
 	if count == 0 {

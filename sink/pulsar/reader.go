@@ -106,7 +106,7 @@ func (r *reader) next() (*entry, error) {
 	for {
 		body, payload, err := r.receive(commandMessage)
 		if err != nil {
-			return nil, fmt.Errorf("read back up to entry %s: %w", r.end, err)
+			return nil, fmt.Errorf("cannot read back up to entry %s: %w", r.end, err)
 		}
 		if uint64(body.long(messageConsumerID)) == r.consumer {
 			return parseEntry(parseEntryID(body.bytes(messageEntry)), payload)

@@ -212,7 +212,7 @@ func (c *Client) sendOnce(ctx context.Context, s Schema, r request, result any) 
 	}
 	switch {
 	case err != nil:
-		return true, fmt.Errorf("read response from %s: %w", base, err)
+		return true, fmt.Errorf("cannot read response from %s: %w", base, err)
 	case isTransient(response.StatusCode):
 		return true, fmt.Errorf("%s returned %s%s", base, response.Status, errorMessage(body, ": "))
 	case response.StatusCode != http.StatusOK:

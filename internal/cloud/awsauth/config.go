@@ -61,7 +61,7 @@ func LoadConfig(ctx context.Context, options ...func(*config.LoadOptions) error)
 		if m := invalidSetting.FindStringSubmatch(err.Error()); m != nil {
 			err = fmt.Errorf("the profile has an invalid %s; check its value, and the indentation of the next line", m[1])
 		}
-		return cfg, fmt.Errorf("load the AWS configuration: %w", err)
+		return cfg, fmt.Errorf("cannot load the AWS configuration: %w", err)
 	}
 	return cfg, nil
 }

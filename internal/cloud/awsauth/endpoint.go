@@ -21,7 +21,7 @@ func (op operation) resolveEndpoint(ctx context.Context, cfg aws.Config) (string
 	dualStack := o.EndpointOptions.UseDualStackEndpoint == aws.DualStackEndpointStateEnabled
 	e, err := o.EndpointResolverV2.ResolveEndpoint(ctx, sts.EndpointParameters{Region: &cfg.Region, UseDualStack: new(dualStack && op.service != "secretsmanager")})
 	if err != nil {
-		return "", fmt.Errorf("resolve the endpoint: %w", err)
+		return "", fmt.Errorf("cannot resolve the endpoint: %w", err)
 	}
 	host := op.service
 	// In GovCloud, the standard SSM endpoint supports FIPS.

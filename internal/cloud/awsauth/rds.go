@@ -73,7 +73,7 @@ func (r *RDS) sign(ctx context.Context, host string, port uint16, user string) (
 	}}
 	signed, _, err := v4.NewSigner().PresignHTTP(ctx, keys, request, hashPayload(nil), "rds-db", region, time.Now())
 	if err != nil {
-		return "", fmt.Errorf("sign the token: %w", err)
+		return "", fmt.Errorf("cannot sign the token: %w", err)
 	}
 	return strings.TrimPrefix(signed, "//"), nil
 }

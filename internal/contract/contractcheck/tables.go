@@ -114,7 +114,7 @@ func (t Tables) checkServer(ctx context.Context, changes []schema.Change, violat
 	}
 	current, err := t.LoadTables(ctx, t.tableNames(violations))
 	if err != nil {
-		return nil, fmt.Errorf("read the current tables of contracts: %w", err)
+		return nil, fmt.Errorf("cannot read the current tables of contracts: %w", err)
 	}
 	if len(current.Tables()) == 0 {
 		return violations, nil

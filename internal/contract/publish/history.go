@@ -44,7 +44,7 @@ func DecodeHistory(stored string) (History, error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the contracts in the schema history: %w", err)
+		return nil, fmt.Errorf("cannot read the contracts in the schema history: %w", err)
 	}
 	return h, nil
 }

@@ -476,7 +476,7 @@
         - "the server truncated a value"
         - "returned an empty JSON document"
       remedy: >-
-        Raise the named variable with `SET GLOBAL`.
+        Raise the named variable with `SET GLOBAL`. Then restart the connector, or request the snapshot again.
     - code: snapshot.select
       match:
         - "the user-defined SELECT statement failed"
@@ -637,7 +637,7 @@
         - "the server rejected the connection"
         - "currently rejects requests"
       remedy: >-
-        The server is starting, in offline mode or at a connection limit.
+        The server is starting, in offline mode or at a connection limit. cdcd retries. If the error persists, check `offline_mode`, `max_connections` and the account's `max_user_connections`.
     - code: source.server-id
       match:
         - "another replica uses the same server id"
@@ -648,7 +648,7 @@
       match:
         - "end the statement that holds the lock"
       remedy: >-
-        A long statement blocks the initial snapshot's [lock](guides/snapshots.md#locks). Each attempt blocks writes, so they are one to five minutes apart.
+        A long statement blocks the initial snapshot's [lock](guides/snapshots.md#locks). Each attempt blocks writes, so they are one to five minutes apart. Find the statement with `SHOW PROCESSLIST`, and end it or wait for it.
     - code: source.connection-lost
       match:
         - "timed out waiting for the server"
@@ -702,7 +702,7 @@
       match:
         - "the binlog ends before the position that the server has reported"
       remedy: >-
-        The binlog was reset during a search, or the server's disk has stalled.
+        The binlog was reset during a search, or the server's disk has stalled. cdcd retries. If the error persists, check the server's disk and error log.
     - code: source.lagging
       match:
         - "now points to a different server"
@@ -905,7 +905,7 @@
         - "the cluster is unavailable"
         - "cannot confirm that the connector is assigned"
       remedy: >-
-        The node has [no leader](#cluster-problems). A skipped `heartbeat.action.query` runs with the next heartbeat.
+        The node has [no leader](#cluster-problems). A skipped `heartbeat.action.query` runs with the next heartbeat. Check that a majority of the nodes is running and reachable.
     - code: cluster.reassigned
       match:
         - "a newer session owns"
@@ -918,9 +918,9 @@
         None. Another node or a newer session runs the connector.
     - code: kafka.topic-check
       match:
-        - "check whether the topics have records"
+        - "cannot determine whether the topics have records"
       remedy: >-
-        A partition or broker is unavailable.
+        A partition or broker is unavailable. cdcd retries. If the error persists, check the brokers, and that each partition of the connector's topics has a leader.
 
 - title: Startup checks
   note: |-
@@ -956,7 +956,7 @@
     - match:
         - "binlog position cannot be read from"
       remedy: >-
-        The state topic is unavailable or [invalid](#position-errors).
+        The state topic is unavailable or [invalid](#position-errors). Check the brokers and the topic's [ACLs](guides/production.md#kafka-acls).
     - code: config.topic-group
       match:
         - "cannot evaluate topic creation group"
@@ -970,7 +970,7 @@
     - match:
         - "Kafka would refuse to create topic"
       remedy: >-
-        Usually the `replication.factor` of the topic's [group](guides/connectors.md#topic-settings) exceeds the number of brokers, or a setting is misspelled.
+        Usually the `replication.factor` of the topic's [group](guides/connectors.md#topic-settings) exceeds the number of brokers, or a setting is misspelled. Correct the `topic.creation.*` property, or create the topic yourself.
     - match:
         - "all writes will fail"
       remedy: >-
@@ -983,7 +983,7 @@
     - match:
         - "rejects new schemas"
       remedy: >-
-        The registry is read-only, for example after a migration.
+        The registry is read-only, for example after a migration. Set its mode to `READWRITE`, or correct `schema.registry.url`.
 
 - title: Startup warnings
   subsection: true
@@ -992,11 +992,11 @@
         - "binlog_row_image is"
         - "generated columns for inserts only"
       remedy: >-
-        Records have [missing values](reference/differences.md#row-images-that-lack-columns).
+        Records have [missing values](reference/differences.md#row-images-that-lack-columns). Set `binlog_row_image=FULL`. If MariaDB logs generated columns only for inserts, keep them out of keys and contracts.
     - match:
         - "binlog_row_metadata is"
       remedy: >-
-        After some DDL, you must [supply the definition](guides/schema.md).
+        After some DDL, you must [supply the definition](guides/schema.md). Set `binlog_row_metadata=FULL` if the server supports it.
     - match:
         - "gtid_mode is"
         - "but the connector's position has none"
@@ -1020,13 +1020,13 @@
     - match:
         - "the server does not log statements"
       remedy: >-
-        `source.query` is null, and [context headers](guides/context.md#server-settings) are missing.
+        `source.query` is null, and [context headers](guides/context.md#server-settings) are missing. If you need them, enable `binlog_rows_query_log_events` (MariaDB: `binlog_annotate_row_events`).
     - match:
         - "binlog retention is only"
         - "binlog files are purged as soon as"
         - "to read the binlog retention"
       remedy: >-
-        An outage longer than the [retention](guides/replica.md#time-until-the-binlog-is-purged) requires a new snapshot, unless the binlog is [archived](guides/archive.md).
+        An outage longer than the [retention](guides/replica.md#time-until-the-binlog-is-purged) requires a new snapshot, unless the binlog is [archived](guides/archive.md). Keep the retention above your longest outage.
     - match:
         - "that cdcd is tested with"
       remedy: >-
@@ -1034,19 +1034,19 @@
     - match:
         - "needed to block writes briefly"
       remedy: >-
-        An initial snapshot would fail. A completed one no longer needs the privilege.
+        An initial snapshot would fail. A completed one no longer needs the privilege. Otherwise grant the privilege that the message names.
     - match:
         - "is in use by a replica on"
       remedy: >-
-        This is harmless if that replica is the connector itself.
+        This is harmless if that replica is the connector itself. Otherwise choose an unused `database.server.id`.
     - match:
         - "the privilege is missing or the table does not exist"
       remedy: >-
-        A change to an unreadable table stops the connector. Also check the spelling.
+        A change to an unreadable table stops the connector. Also check the spelling. If the table exists, grant `SELECT` on it.
     - match:
         - "a larger row stops the connector"
       remedy: >-
-        The topic's limit is below Kafka's default.
+        The topic's limit is below Kafka's default. Raise its `max.message.bytes` if rows can be larger.
     - match:
         - "compaction will never remove deleted rows"
         - "applies only to new topics"
@@ -1056,7 +1056,7 @@
     - match:
         - "instead of BACKWARD"
       remedy: >-
-        The documented [schema evolution](reference/formats.md#schema-evolution) rules assume `BACKWARD`.
+        The documented [schema evolution](reference/formats.md#schema-evolution) rules assume `BACKWARD`. Set that compatibility level, or check that yours allows your DDL.
 
 - title: Replication and binlog retention
   note: |-
@@ -1172,11 +1172,11 @@
     - match:
         - "the server lacks transactions that were already read; archiving those that it has"
       remedy: >-
-        The new server lags or has diverged. If it never receives the listed GTIDs, they were lost in the failover.
+        The new server lags or has diverged. If it never receives the listed GTIDs, they were lost in the failover. Check its replication and, if they are lost, [recover from the failover](guides/disasters.md#failover-that-lost-transactions).
     - match:
         - "the server no longer has the binlog that the archive needs next; archiving resumes after a gap"
       remedy: >-
-        The binlog was purged or reset before it was archived. No change is lost if the connector has passed the gap, but a rewind cannot cross it.
+        The binlog was purged or reset before it was archived. No change is lost if the connector has passed the gap, but a rewind cannot cross it. To prevent gaps, raise the server's binlog retention.
     - code: archive.loss
       match:
         - "neither the archive nor the server has a part of the binlog that the connector needs"
@@ -1210,7 +1210,7 @@
       match:
         - "the binlog archive contains transactions that the server does not have"
       remedy: >-
-        A failover or reload lost the named transactions. They were not published. The connector retries if the server is a running replica. To publish them, apply them to the server with their GTIDs and restart the connector. To continue without them, only restart it. If it stops again, purged transactions follow them: commit empty transactions with those GTIDs, which publishes them, and [repair the topics](guides/runbook.md#repair-the-topics).
+        A failover or reload lost the named transactions. They were not published. The connector retries if the server is a running replica. To publish them, apply them to the server with their GTIDs and restart the connector. To continue without them, only restart it. If it stops again, purged transactions follow them, so cdcd cannot skip them. In that case, commit empty transactions with those GTIDs on the server. cdcd then reads the original transactions from the archive, which publishes them although the tables lack their changes. Restart the connector, and [repair the topics](guides/runbook.md#repair-the-topics).
     - match:
         - "cannot read the binlog archive, retrying"
       remedy: >-
@@ -1334,7 +1334,7 @@
       match:
         - "the response is not in Pulsar's binary protocol"
       remedy: >-
-        `client.serviceUrl` has the wrong port or scheme. The usual ports are 6650 for `pulsar://` and 6651 for `pulsar+ssl://`.
+        `client.serviceUrl` has the wrong port or scheme. The usual ports are 6650 for `pulsar://` and 6651 for `pulsar+ssl://`. Correct the URL.
     - code: pulsar.disconnected
       match:
         - "the producer was disconnected"
@@ -1421,12 +1421,12 @@
         - "connector property"
         - "problem with a worker property"
       remedy: >-
-        A property is unknown or has no effect. See the `warning` field.
+        A property is unknown or has no effect. See the `warning` field. Correct or remove the property.
     - match:
         - "keyless tables are read at full speed"
         - "the snapshot is not throttled"
       remedy: >-
-        See the limits of [throttling](guides/snapshots.md#throttling).
+        See the limits of [throttling](guides/snapshots.md#throttling). If the load matters, run the snapshot at a quiet time.
     - match:
         - "the throttled snapshot may outlast the binlog retention"
       remedy: >-
@@ -1504,7 +1504,7 @@
         - "cannot prune the schema history"
         - "the binlog archive has no readable range"
       remedy: >-
-        The stream continues, but the [history](reference/limits.md#schema-history) grows. Pruning needs the database, the state topic, and the whole archive with its keys. A new archive is empty until its first segment. A server of a list is ignored after an hour without a response. For a deleted connector, the next leader retries.
+        The stream continues, but the [history](reference/limits.md#schema-history) grows. Pruning needs the database, the state topic, and the whole archive with its keys. A new archive is empty until its first segment. A server of a list is ignored after an hour without a response. For a deleted connector, the next leader retries. If the warning repeats, fix the cause that it reports.
     - match:
         - "cannot read the real ENUM or SET labels"
       remedy: >-
@@ -1637,7 +1637,7 @@
         - "without row events"
         - "has the foreign key"
       remedy: >-
-        See [changes without row events](guides/marks.md#changes-without-row-events).
+        See [changes without row events](guides/marks.md#changes-without-row-events). If a topic is marked, [repair it](guides/marks.md#repair-a-marked-topic).
     - match:
         - "row event skipped"
       remedy: >-
@@ -1663,7 +1663,7 @@
     - match:
         - "an outbox payload exceeds a limit"
       remedy: >-
-        Consumers get a string instead of a struct. Each [limit](reference/limits.md#outbox-payloads) is logged once.
+        Consumers get a string instead of a struct. Each [limit](reference/limits.md#outbox-payloads) is logged once. If they need a struct, keep the payload within that limit.
     - match:
         - "skipping updates to outbox rows"
       remedy: >-
@@ -1989,7 +1989,7 @@
         - "stopped without flushing"
         - "permission to run connectors has expired"
       remedy: >-
-        The node was [paused, overloaded or isolated](guides/cluster.md#failures).
+        The node was [paused, overloaded or isolated](guides/cluster.md#failures). If this repeats, check its CPU, disk and network.
     - match:
         - "leadership changed"
         - "this process was paused"
@@ -2042,7 +2042,7 @@
     - match:
         - "unauthorized HTTP request rejected"
       remedy: >-
-        The caller lacks a [token or role](reference/rest.md#access-control).
+        The caller lacks a [token or role](reference/rest.md#access-control). Give it a token with the required role, or investigate an unknown caller.
 
 - title: Connector files
   subsection: true
@@ -2164,7 +2164,7 @@
         - "no such node"
         - "no such connector"
       remedy: >-
-        `cdcd cluster status` lists the names.
+        `cdcd cluster status` lists the names. Retry with one of them.
     - code: request.not-stopped
       match:
         - "stop it first"
@@ -2391,7 +2391,7 @@
     - match:
         - "more cascading foreign keys"
       remedy: >-
-        A check lists at most 100. `cdcd_cascading_foreign_keys` reports the total.
+        A check lists at most 100. `cdcd_cascading_foreign_keys` reports the total. Query `information_schema.REFERENTIAL_CONSTRAINTS` for the rest.
     - match:
         - "cannot check for cascading foreign keys"
       remedy: >-

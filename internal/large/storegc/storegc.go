@@ -198,9 +198,9 @@ func (c *collector) scanTopics(ctx context.Context) error {
 		case err == nil:
 			c.summary.Topics++
 		case !errors.Is(err, kafka.ErrMissingTopic):
-			return fmt.Errorf("read topic %s: %w", topic, err)
+			return fmt.Errorf("cannot read topic %s: %w", topic, err)
 		case !slices.Contains(c.DeletedTopics, topic):
-			return fmt.Errorf("read topic %s: %w; check the name, the Kafka cluster and the ACLs or, if the topic was deleted, use --deleted-topic %[1]s", topic, err)
+			return fmt.Errorf("cannot read topic %s: %w; check the name, the Kafka cluster and the ACLs or, if the topic was deleted, use --deleted-topic %[1]s", topic, err)
 		}
 	}
 	return nil

@@ -113,7 +113,7 @@ func (c *Comparer) Rows(ctx context.Context, r *event.Rows, visit func(row int, 
 	for i := range c.batch.Records {
 		d, e, err := c.digestExpected(ctx, i)
 		if err != nil {
-			return fmt.Errorf("compute the expected record of a row of %s: %w", c.output.Table.ID, err)
+			return fmt.Errorf("cannot compute the expected record of a row of %s: %w", c.output.Table.ID, err)
 		}
 		if d.Kind == Deleted { // the whole value is a column that is NULL
 			continue

@@ -196,7 +196,7 @@ func (r *registeredSchemas) lookUp(ctx context.Context, id SchemaID) ([]string, 
 	switch refused, _ := errors.AsType[*registry.RefusedError](err); {
 	case err == nil:
 	case refused == nil:
-		return nil, fmt.Errorf("fetch schema %s: %w", id, err)
+		return nil, fmt.Errorf("cannot fetch schema %s: %w", id, err)
 	case refused.Status == http.StatusNotFound:
 		texts = nil
 	default: // the error's own message describes a registration

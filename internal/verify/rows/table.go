@@ -147,7 +147,7 @@ func (t *Table) compareDefinition(ctx context.Context, s source.SnapshotSession)
 	tracker := schema.New(schema.WithFlavor(info.Flavor.Dialect()), schema.WithRelease(info.Release.Major, info.Release.Minor, info.Release.Patch))
 	found, err := tracker.Define(t.def.ID, create)
 	if err != nil {
-		return fmt.Errorf("parse the table definition: %w", err)
+		return fmt.Errorf("cannot parse the table definition: %w", err)
 	}
 	if err := snapshot.CompareDefinition(found, t.def); err != nil {
 		return err
@@ -189,5 +189,5 @@ func (t *Table) wrapError(err error) error {
 	case errors.Is(err, snapshot.ErrChanged):
 		return &DefinitionError{Table: t.def.ID}
 	}
-	return fmt.Errorf("read table %s: %w", t.def.ID, err)
+	return fmt.Errorf("cannot read table %s: %w", t.def.ID, err)
 }

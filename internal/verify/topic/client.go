@@ -42,7 +42,7 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 	config.Kafka.RequestTimeout = max(config.Kafka.RequestTimeout, 15*time.Second)
 	consumer, err := kafka.NewConsumer(config.Kafka, config.Timeout)
 	if err != nil {
-		return nil, fmt.Errorf("configure the Kafka consumer: %w", err)
+		return nil, fmt.Errorf("cannot configure the Kafka consumer: %w", err)
 	}
 	if config.Interactive {
 		consumer.TimeoutHint, consumer.TruncatedHint = ", or increase --timeout", ", so run the command with --restart"

@@ -33,7 +33,7 @@ type Info struct {
 func (c *Client) Describe(ctx context.Context, name string) (Info, error) {
 	t, err := c.kafka.Describe(ctx, name)
 	if err != nil {
-		return Info{}, fmt.Errorf("describe topic %s: %w", name, err)
+		return Info{}, fmt.Errorf("cannot describe topic %s: %w", name, err)
 	}
 	info := Info{ID: t.ID, Start: t.Start, End: t.End, Policy: t.Settings["cleanup.policy"]}
 	info.RetentionBytes, _ = strconv.ParseInt(t.Settings["retention.bytes"], 10, 64) // zero if absent
@@ -52,7 +52,7 @@ func (c *Client) EndOffsets(ctx context.Context, name string) (Offsets, error) {
 func (c *Client) OffsetsAt(ctx context.Context, name string, timestamp int64) (Offsets, error) {
 	offsets, err := c.kafka.OffsetsAt(ctx, name, timestamp)
 	if err != nil {
-		return nil, fmt.Errorf("list the offsets of topic %s: %w", name, err)
+		return nil, fmt.Errorf("cannot list the offsets of topic %s: %w", name, err)
 	}
 	return offsets, nil
 }

@@ -126,7 +126,7 @@ func (r *reader) visitReference(ctx context.Context) error {
 	case errors.Is(err, fs.ErrNotExist):
 		return r.visitUnresolved(missingObject)
 	case err != nil:
-		return fmt.Errorf("read the large value of topic %s, partition %d, offset %d: %w; the command needs permission to read and list the store", r.topic, r.partition, r.record.Offset, err)
+		return fmt.Errorf("cannot read the large value of topic %s, partition %d, offset %d: %w; the command needs permission to read and list the store", r.topic, r.partition, r.record.Offset, err)
 	}
 	return r.visitResolved(value, pairs["sha256"])
 }

@@ -115,7 +115,7 @@ func (r *reader) readRange(ctx context.Context, from, end int64) error {
 func (r *reader) next(ctx context.Context, from, end int64) (*kafka.ConsumedRecord, error) {
 	raw, err := r.cursor.Next(ctx, from, end)
 	if err != nil {
-		return nil, fmt.Errorf("read topic %s, %w", r.topic, err)
+		return nil, fmt.Errorf("cannot read topic %s, %w", r.topic, err)
 	}
 	return raw, nil
 }

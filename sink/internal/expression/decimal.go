@@ -39,7 +39,7 @@ func (d decimal) toValue(c class) (value, error) {
 }
 
 func errTooManyDigits() error {
-	return rowerror.Mark(fmt.Errorf("%w of %d digits in a number", errLimit, maxDigits))
+	return rowerror.Mark(fmt.Errorf("%w of %d digits in a number; check the size of the operands in the expression first", errLimit, maxDigits))
 }
 
 // chargeDecimalWork accounts for slow arithmetic on very large or very precise numbers. The

@@ -116,5 +116,5 @@ func (p *Plan) Evaluate(row *shape.Row) (shape.Value, error) {
 	case v.isNull():
 		return shape.Value{}, nil
 	}
-	return shape.Value{}, fmt.Errorf("the expression returned %s instead of a String", v.class)
+	return shape.Value{}, fmt.Errorf("the expression returned %s instead of a String; convert the result with toString()", v.class)
 }

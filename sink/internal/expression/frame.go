@@ -86,7 +86,7 @@ func (f *frame) checkWorstCase(size float64) error {
 }
 
 func errMemoryLimit() error {
-	return rowerror.Mark(fmt.Errorf("%w of %d MiB of memory for one row", errLimit, maxMemory>>20))
+	return rowerror.Mark(fmt.Errorf("%w of %d MiB of memory for one row; simplify the expression, or skip large values in it", errLimit, maxMemory>>20))
 }
 
 // chargeWork records that size bytes were processed. After every workPerClockCheck bytes, it

@@ -296,7 +296,7 @@ func schemaField(_ *frame, args []value) (value, error) {
 		return value{}, unsupportedFor(args...)
 	}
 	if s.Kind != shape.Struct {
-		return value{}, errors.New("cannot call field(): the schema is not a struct schema")
+		return value{}, errors.New("cannot call field(): the schema is not a struct schema; call it only on the schema of a struct")
 	}
 	if i := fieldIndex(s, args[1].bytes); i >= 0 {
 		return value{class: classField, ref: &s.Fields[i]}, nil

@@ -69,7 +69,7 @@ func (f *frame) firstMatch(matcher *value) (value, error) {
 	case err != nil:
 		return value{}, err
 	case offsets == nil:
-		return value{}, rowerror.Mark(errors.New("the regular expression does not match, so there is no match at index 0"))
+		return value{}, rowerror.Mark(errors.New("the regular expression does not match, so there is no match at index 0; test the result of =~ before using [0]"))
 	}
 	if err := f.allocate(len(offsets) / 2 * valueSize); err != nil {
 		return value{}, err

@@ -50,7 +50,7 @@ func (l *Login) Start(ctx context.Context, host string, warn func(error)) (*Sess
 	host = strings.ToLower(strings.TrimSuffix(host, "."))
 	ticket, err := l.getTicket(ctx, host, warn)
 	if err != nil {
-		return nil, nil, fmt.Errorf("get a Kerberos ticket for %s/%s as %s: %w", l.Service, host, l.Principal, err)
+		return nil, nil, fmt.Errorf("cannot get a Kerberos ticket for %s/%s as %s: %w", l.Service, host, l.Principal, err)
 	}
 	return newSession(ticket, func() {
 		l.mu.Lock()
