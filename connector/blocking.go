@@ -127,7 +127,7 @@ func (s *session) suspendMissingTables() {
 
 // abortView removes the next blocking snapshot from a state, after it has failed.
 func (s *session) abortView(state *event.State, cause error) {
-	cause = explainSelect(cause)
+	cause, s.memory.retries = explainSelect(cause), snapshotRetries{}
 	if b, waits := s.queueIn(state).AbortView(cause); waits && s.at.tracker.Table(b.Table) != nil { // otherwise loadBackfillTables decides
 		s.backfill.Fail(b.Table, cause)
 	}
@@ -331,7 +331,7 @@ func (s *session) publishBlockingSnapshot(ctx context.Context) (outcome, error) 
 	if result, err := s.publishSnapshotRows(ctx); err != nil || result.restarts() {
 		return result, err
 	}
-	s.memory.delayed = false
+	s.memory.delayed, s.memory.retries = false, snapshotRetries{}
 	status := s.status.snapshot.Load().Status()
 	log.Info("the blocking snapshot has ended", zap.Bool("complete", status.Complete), zap.Int64("rows", status.Rows), zap.Duration("took", status.Took()))
 	if !status.Complete {
