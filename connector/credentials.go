@@ -89,7 +89,12 @@ func (c *Connector) rereadConfig() (config.Config, error) {
 		return cfg, fmt.Errorf("%w: %w", errUnresolved, err)
 	}
 	// The running producer shares the Kafka login, and a new password may not be valid yet.
-	copyCredentials(&cfg, now, func(old, _ kafka.SASL) kafka.SASL { return old })
+	copyCredentials(&cfg, now, func(old, now kafka.SASL) kafka.SASL {
+		if old.Mechanism != now.Mechanism {
+			return now
+		}
+		return old
+	})
 	cfg.Servers = now.Servers
 	return cfg, nil
 }
