@@ -36,8 +36,8 @@ type Deps struct {
 	// refused login. If it is nil, the configuration passed to New is used.
 	Reread func() (config.Config, error)
 
-	// OnWait is called with true before a session, and with false once it has taken over and is about to read
-	// data. It may block until ctx ends, and may be nil.
+	// OnWait is called with true before a session waits for its server, and with false before it reads its state
+	// or data. It may block until ctx ends, and may be nil.
 	OnWait func(ctx context.Context, waiting bool)
 
 	// Turns limits how many connectors in this process load table definitions at once. Nil

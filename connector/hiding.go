@@ -53,7 +53,7 @@ func (s *session) reportHidden(notices []string) {
 	logged := notices[:min(len(notices), advice.MaxLoggedNames)]
 	for _, notice := range logged {
 		if !slices.Contains(s.hidden, notice) {
-			s.log.Warn("a column rule follows its column to another name; the column stays hidden, but add its new name to the property", zap.String("detail", notice))
+			s.log.Warn("a column rule follows its column to another name; the column stays hidden", zap.String("detail", notice))
 		}
 	}
 	s.hidden = logged

@@ -42,6 +42,7 @@ type snapshotWaiter struct {
 
 	lettersBefore  int64 // the connector's count before it received the signal
 	withheldBefore int64
+	withheld       bool // a snapshot has read a withheld table since the request
 }
 
 func (w *snapshotWaiter) run(ctx context.Context) error {
@@ -120,9 +121,12 @@ func (w *snapshotWaiter) handleReceipt(r *repair.SnapshotRequest) (done bool, _ 
 	w.accepted, w.pending = true, r.State == repair.SnapshotRunning
 	w.report.State, w.report.Rows = r.State, r.Rows
 	w.report.DeadLetters = max(0, r.SnapshotLetters-w.lettersBefore)
-	w.withheldBefore = min(w.withheldBefore, r.WithheldRows) // a restart resets the count
+	if r.WithheldRows < w.withheldBefore { // the connector has restarted
+		w.withheldBefore = 0
+	}
+	w.withheld = w.withheld || r.WithheldRows > w.withheldBefore
 	switch {
-	case r.State == repair.SnapshotComplete && r.WithheldRows > w.withheldBefore:
+	case r.State == repair.SnapshotComplete && w.withheld:
 		w.report.State = repair.SnapshotIncomplete
 		return true, fmt.Errorf("the snapshot has ended, but it or a concurrent one read a table that cannot be published; run %s",
 			message.Command("marks list", "", w.report.Connector))

@@ -18,7 +18,7 @@ const (
 	ByDeletes   Remedy = "delete-extra" // cdcd verify --repair --delete-extra
 	ByRebuild   Remedy = "rebuild"      // deleting the topic, and then a repair
 	ByRestart   Remedy = "restart"      // a restart that reads the table's definition, and then a repair
-	ByChange    Remedy = "change"       // the change that lets a withheld table be published, and then a repair
+	ByChange    Remedy = "change"       // a key for a withheld table, and then a repair
 	BySnapshot  Remedy = "snapshot"
 	ByDismissal Remedy = "dismissal"
 
@@ -47,7 +47,7 @@ func (m Mark) Remedy() Remedy {
 	switch {
 	case m.Unverifiable == frozen.UnknownDefinition:
 		return ByRestart
-	case m.awaitsChange():
+	case m.IsWithheld() && m.Unverifiable == frozen.Keyless: // its next row would undo a dismissal
 		return ByChange
 	case m.Reason == Unverified && m.Refusal() == "":
 		return cmp.Or(m.Obstacle.Remedy, ByVerification)
@@ -63,9 +63,9 @@ func (m Mark) Remedy() Remedy {
 	return ByDismissal
 }
 
-// awaitsChange reports whether a withheld table cannot be repaired yet. Its next row would undo a dismissal.
-func (m Mark) awaitsChange() bool {
-	return m.Reason == Skipped && strings.HasPrefix(m.Cause, frozen.Withheld) && m.Unverifiable != "" && m.Unverifiable != frozen.Unordered && m.allowsSnapshot()
+// IsWithheld reports whether the newest cause is a table that the connector could not publish.
+func (m Mark) IsWithheld() bool {
+	return m.Reason == Skipped && strings.HasPrefix(m.Cause, frozen.Withheld)
 }
 
 // allowsSnapshot is false for an outbox, whose events a snapshot would repeat, and for an override, which
@@ -119,7 +119,7 @@ func (m Mark) Steps(connector string) []Step {
 	case ByRestart:
 		return []Step{{"Restart the connector, so that it reads the definition", control("restart")}}
 	case ByChange:
-		return []Step{{Text: "Make the change that the mark's cause names"}}
+		return []Step{{Text: "Make the change that the cause names"}}
 	case ByRebuild:
 		return []Step{
 			{"Pause the connector, and let the consumers finish the topic", control("pause")},
@@ -129,7 +129,11 @@ func (m Mark) Steps(connector string) []Step {
 	case ByDismissal:
 		// A keyless topic would get every row twice.
 		if m.MayLackRows() && !m.KeyChanged && m.Obstacle.Remedy == "" && m.allowsSnapshot() && m.Unverifiable != frozen.Keyless && m.Output.Contract == "" {
-			return []Step{{"Publish its rows again, which deletes no keys", m.snapshotCommand(connector)}}
+			text := "Publish its rows again, which deletes no keys"
+			if m.IsWithheld() {
+				text = "Make the change that the cause names. " + text
+			}
+			return []Step{{text, m.snapshotCommand(connector)}}
 		}
 	case ByRepair, ByDeletes, BySnapshot, ByVerification:
 	}

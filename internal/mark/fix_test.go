@@ -44,5 +44,6 @@ func TestRemedy_WithheldTable(t *testing.T) {
 	}
 	f(Mark{Unverifiable: frozen.Keyless}, ByChange)
 	f(Mark{}, ByRepair)
+	f(Mark{Unverifiable: "cdcd verify reads only Kafka"}, ByDismissal)
 	f(Mark{Unverifiable: "the table does not exist", Dropped: time.Now()}, ByDismissal)
 }

@@ -58,7 +58,7 @@ func (db *database) formatRule(name string) string {
 
 // chooseColumnList merges --hide with the column list of --set. It reports false if --hide matches nothing.
 func (p *plan) chooseColumnList() (setting, bool) {
-	const comment = "The columns of --hide are omitted from present and future tables, except from a record's key."
+	const comment = "The columns of --hide are omitted from present and future tables. A table is withheld if its key has one."
 	var rules []string
 	for _, name := range p.req.Hide {
 		if rule := p.db.formatRule(name); len(p.db.findNamedColumns(name)) > 0 && !slices.Contains(rules, rule) {

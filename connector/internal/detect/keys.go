@@ -203,6 +203,8 @@ type keyDescription struct {
 	// each row has its own topic.
 	topic  string
 	schema *shape.Schema
+
+	columns []int // those from which the transforms derive the key
 }
 
 func (c *keyChecker) describe(t *schema.Table, o mark.Output) keyDescription {
@@ -231,7 +233,7 @@ func (c *keyChecker) describe(t *schema.Table, o mark.Output) keyDescription {
 	if r.Partition != nil && !r.Partition.IsNull() {
 		parts = append(parts, samplePartitions(t, r.Partition, row)...)
 	}
-	key := keyDescription{Format: note.Format{Topic: digest(r.Topic), Keys: digest(parts...)}}
+	key := keyDescription{Format: note.Format{Topic: digest(r.Topic), Keys: digest(parts...)}, columns: layout.Columns(r.Key)}
 	if !r.RowTopic && !r.Key.Schema.Schemaless {
 		key.topic, key.schema = r.Topic, r.Key.Schema
 	}
@@ -251,7 +253,7 @@ func (c *keyChecker) describeContract(t *schema.Table, published *contract.Contr
 			parts = append(parts, t.Columns[columns[i]].Name)
 		}
 	}
-	return keyDescription{note.Format{Topic: digest(published.Topic), Keys: digest(parts...)}, published.Topic, key}
+	return keyDescription{Format: note.Format{Topic: digest(published.Topic), Keys: digest(parts...)}, topic: published.Topic, schema: key}
 }
 
 // sampleKey returns a serialized key, or a substitute if it would contain an arbitrary schema id.

@@ -20,6 +20,7 @@ import (
 type Withholder struct {
 	o          *Observer
 	inSnapshot bool
+	logged     map[schema.ID]string // the last cause of each table
 }
 
 // NewWithholder returns nil unless the configuration lets tables be withheld. inSnapshot is true for the
@@ -28,12 +29,12 @@ func (o *Observer) NewWithholder(inSnapshot bool) pipeline.Withholder {
 	if !o.session.Connector.MarksFailedTables {
 		return nil
 	}
-	return Withholder{o, inSnapshot}
+	return Withholder{o, inSnapshot, map[schema.ID]string{}}
 }
 
 // CreateKeylessTopics precedes a snapshot. A table without a key then has its topic even if it is empty.
 func (o *Observer) CreateKeylessTopics(ctx context.Context, tables []*schema.Table) error {
-	w := Withholder{o, true}
+	w := Withholder{o: o, inSnapshot: true}
 	for _, t := range tables {
 		if o.session.Connector.MarksFailedTables && w.isKeyless(t) {
 			if _, err := w.admit(ctx, t); err != nil {
@@ -64,7 +65,13 @@ func (w Withholder) findHiddenKey(t *schema.Table) string {
 	if custom := cfg.Format.KeyColumns; custom != nil && len(custom(t)) > 0 {
 		return ""
 	}
-	for _, i := range t.Key {
+	columns := t.Key
+	if len(cfg.Format.Transforms) > 0 {
+		if key := w.o.keys.describe(t, mark.Output{Table: t.ID}); key.Topic != "" {
+			columns = key.columns
+		}
+	}
+	for _, i := range columns {
 		if name := t.Columns[i].Name; !cfg.Filter.Column(t.ID, name) {
 			return name
 		}
@@ -106,7 +113,10 @@ func (w Withholder) CheckError(t *schema.Table, err error) *pipeline.Withheld {
 }
 
 func (w Withholder) withhold(t *schema.Table, reason mark.Reason, cause error) *pipeline.Withheld {
-	w.o.cfg.Logger.Warn("withholding the rows of a table; the other tables continue", zap.Stringer("table", t.ID), zap.Error(cause))
+	if w.logged[t.ID] != cause.Error() {
+		w.logged[t.ID] = cause.Error()
+		w.o.cfg.Logger.Warn("withholding the rows of a table; the other tables continue", zap.Stringer("table", t.ID), zap.Error(cause))
+	}
 	return &pipeline.Withheld{
 		Cause: mark.Cause{Reason: reason, Outputs: []mark.Output{{Table: t.ID}}}, Text: frozen.Withheld + cause.Error(),
 		Reads: w.o.cfg.WithheldReads,

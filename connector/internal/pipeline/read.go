@@ -296,8 +296,11 @@ func (p *pipeline) compilePlan(ctx context.Context, t *schema.Table, op event.Op
 		if lazy, ok := p.Encoder.(lazyEncoder); ok && p.fullPlans == maxFullPlans {
 			return lazy.LazyPlan(t, op)
 		}
-		p.fullPlans++
-		return p.Encoder.Plan(t)
+		full, err := p.Encoder.Plan(t)
+		if err == nil {
+			p.fullPlans++
+		}
+		return full, err
 	})
 	if err == nil {
 		p.plans[t] = plan

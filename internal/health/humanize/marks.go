@@ -58,7 +58,7 @@ func Fix(m status.Mark) []mark.Step {
 		return steps
 	case m.Waits:
 		text = "Approve its repair:"
-	case remedy == mark.ByRepair && strings.HasPrefix(m.Cause, frozen.Withheld):
+	case remedy == mark.ByRepair && m.IsWithheld():
 		text = "Make the change that the cause names. Then repair it:"
 	case remedy == mark.ByRepair:
 		text = "Repair it:"

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"cdcd/internal/health/humanize"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/fetch"
 	"cdcd/internal/test/env/mysqltest"
@@ -157,8 +158,8 @@ func TestInit_WithholdsAwkwardNames(t *testing.T) {
 	f.exec("ALTER TABLE people ADD 地址 INT", "UPDATE people SET 地址 = id", "CREATE TABLE "+long+" (id INT PRIMARY KEY)", "INSERT "+long+" VALUES (1)")
 	f.exec("CREATE TABLE keyed (note VARCHAR(9) PRIMARY KEY, n INT)", "INSERT keyed VALUES ('hidden', 1)")
 	for _, m := range f.AwaitMarks(name, "items skipped", "keyed skipped", "people skipped", long+" skipped").Marks {
-		if !strings.HasSuffix(m.Fix, "--marked --repair") {
-			t.Errorf("%s: %s: the fix is %s", m.Output, m.Cause, m.Fix)
+		if steps := humanize.Fix(m); !strings.Contains(steps[0].Text, "Make the change") {
+			t.Errorf("%s: %s: the fix is %q", m.Output, m.Cause, steps)
 		}
 	}
 	if out, err := f.Command("snapshot", name, f.db+".people"); err == nil || !strings.Contains(out, "cannot be published") {
