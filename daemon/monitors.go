@@ -211,7 +211,7 @@ func (m *monitors) Describe(chan<- *prometheus.Desc) {}
 func (m *monitors) Collect(to chan<- prometheus.Metric) {
 	m.forEachStatus(func(name string, s *monitor.Status, _ bool) { s.Collect(name, to) })
 	m.forEachArchive(func(name string, s *archiver.Status) { s.Collect(name, to) })
-	m.forEachStall(func(name string, s stall.Stall) { collectStall(name, s, to) })
+	m.collectStalls(to)
 }
 
 // maxReportedWarnings limits the warnings per connector in a node's heartbeat to the leader. A

@@ -11,6 +11,7 @@ import (
 	"cdcd/internal/health/humanize"
 	"cdcd/internal/health/status"
 	"cdcd/internal/problem/stall"
+	"cdcd/internal/server/monitor"
 )
 
 // forEachStall calls f with the stalled activities of the connectors that this node runs or monitors.
@@ -26,10 +27,20 @@ func (m *monitors) forEachStall(f func(name string, s stall.Stall)) {
 	}
 }
 
-func collectStall(connector string, s stall.Stall, to chan<- prometheus.Metric) {
+// collectStalls always reports the server check, so that a healthy connector has the metric too.
+func (m *monitors) collectStalls(to chan<- prometheus.Metric) {
 	desc := prometheus.NewDesc("cdcd_activity_stalled_seconds",
-		"Time for which an activity has made no progress; absent below one minute. The activity is snapshot, backfill, verification, signal-channel, server-check, foreign-key-check, label-check, topic-check, registry-check, archiver or pruning.", []string{"connector", "activity"}, nil)
-	to <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, time.Since(s.Since).Seconds(), connector, string(s.Activity))
+		"Time for which an activity has made no progress, from one minute on. Otherwise it is 0 for server-check, and absent for snapshot, backfill, verification, signal-channel, foreign-key-check, label-check, topic-check, registry-check, archiver and pruning.", []string{"connector", "activity"}, nil)
+	type series struct {
+		connector string
+		activity  stall.Activity
+	}
+	seconds := map[series]float64{}
+	m.forEachStatus(func(name string, _ *monitor.Status, _ bool) { seconds[series{name, stall.ServerCheck}] = 0 })
+	m.forEachStall(func(name string, s stall.Stall) { seconds[series{name, s.Activity}] = time.Since(s.Since).Seconds() })
+	for s, value := range seconds {
+		to <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, s.connector, string(s.activity))
+	}
 }
 
 // addStall adds a stall to the warnings of a report.

@@ -30,6 +30,7 @@ tests:
       - {series: 'cdcd_connector_state{job="eu", instance="n1", connector="shop", state="paused"}', values: 0x40}
       - {series: 'cdcd_connector_state{job="eu", instance="n1", connector="shop", state="unknown"}', values: 0x40}
       - {series: 'cdcd_connector_ready{job="eu", instance="n1", connector="shop"}', values: 1x40}
+      - {series: 'cdcd_activity_stalled_seconds{job="eu", instance="n1", connector="shop", activity="server-check"}', values: 0x40}
       - {series: 'cdcd_commit_lag_seconds{job="eu", instance="n1", connector="shop"}', values: 2x40}
       - {series: 'cdcd_lag_seconds{job="eu", instance="n1", connector="shop"}', values: 1x40}
       - {series: 'cdcd_row_events_total{job="eu", instance="n1", connector="shop"}', values: 0+100x40}

@@ -31,7 +31,7 @@ groups:
       # The metric appears after a minute. CdcdConnectorStalled covers an outage of the whole connector.
       - alert: CdcdActivityStalled
         expr: |
-          max by (job, connector, activity) (cdcd_activity_stalled_seconds)
+          max by (job, connector, activity) (cdcd_activity_stalled_seconds) > 0
           unless on (job, connector) max by (job, connector) (cdcd_connector_ready) == 0
         labels: {severity: warning}
         annotations:

@@ -304,7 +304,7 @@ func (r *stallRig) awaitStalls(want map[stall.Activity][2]string, deadline time.
 		if _, hasRemedy := runbook.Load().Find(s.code, ""); !regexp.MustCompile(w[0]).MatchString(s.text) || !strings.HasPrefix(string(s.code), w[1]) || !hasRemedy {
 			r.t.Errorf("%s: got %+v, want %q", a, s, w)
 		}
-		if !strings.Contains(metrics, fmt.Sprintf(`cdcd_activity_stalled_seconds{activity=%q,connector=%q}`, a, r.name)) {
+		if !regexp.MustCompile(fmt.Sprintf(`cdcd_activity_stalled_seconds\{activity=%q,connector=%q\} [1-9]`, a, r.name)).MatchString(metrics) {
 			r.t.Errorf("%s has no metric", a)
 		}
 	}
