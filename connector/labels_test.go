@@ -118,7 +118,7 @@ func TestLabels_StoredByOlderRelease(t *testing.T) {
 		l.failure = &err
 		l.run(t, cfg, 3, "", nil)
 		if err == nil || !strings.Contains(err.Error(), "labels of a key column") || !strings.Contains(err.Error(), " --table "+db+".t --from ") ||
-			!strings.Contains(err.Error(), "cdcd schema set ") || !strings.Contains(err.Error(), " --file definition.sql, then run cdcd verify ") {
+			!strings.Contains(err.Error(), "cdcd schema set ") || !strings.Contains(err.Error(), " --file definition.sql && cdcd connectors resume shop, then run cdcd verify ") {
 			t.Errorf("got %v", err)
 		}
 		wantLabelRows(t, l, "? a", "👎 🙂")

@@ -38,7 +38,7 @@ func listFaults(t *testing.T, server *mysqltest.Server) []fault {
 		return map[string]string{"value.converter": "io.confluent.connect.avro.AvroConverter", "value.converter.schema.registry.url": url}
 	}
 	insert := []string{"INSERT INTO t VALUES (1, 'a')"}
-	const reset = "offsets reset, verify, connectors stop, connectors resume"
+	const reset = "connectors stop, offsets reset, connectors resume, verify"
 	return []fault{
 		{name: "password", properties: map[string]string{"database.password": "wrong"}, want: "starting source.login Binlog login"},
 		{name: "port", properties: map[string]string{"database.port": closedPort}, want: "starting source.unreachable Binlog source"},
@@ -56,7 +56,7 @@ func listFaults(t *testing.T, server *mysqltest.Server) []fault {
 			want: "failed binlog.statement-format Binlog fatal", commands: reset,
 		},
 		{
-			name: "unlogged", want: "failed table.definition Binlog fatal", commands: "schema set, connectors stop, connectors resume", marks: []string{"t values"},
+			name: "unlogged", want: "failed table.definition Binlog fatal", commands: "connectors stop, schema set, connectors resume", marks: []string{"t values"},
 			statements: []string{"SET sql_log_bin = 0", "ALTER TABLE t ADD n INT", "SET sql_log_bin = 1", "INSERT INTO t VALUES (1, 'a', 1)", "ALTER TABLE t ADD m INT"},
 		},
 		{

@@ -88,6 +88,7 @@ func startGuardedRegistry(t *testing.T, password *atomic.Value) string {
 
 // TestRotation_UnderLoad follows "Rotate a password" in docs/guides/secrets.md.
 func TestRotation_UnderLoad(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
 	primary, replica := mysqltest.Start(t, mysqltest.MySQL80, mysqltest.Own()), mysqltest.Start(t, mysqltest.MySQL80, mysqltest.Flags("--server-id=2"))
 	replica.Follow(t, primary)

@@ -178,6 +178,7 @@ func TestInit_WithholdsAwkwardNames(t *testing.T) {
 
 // After a blue/green switchover, the new server has purged a transaction of its own.
 func TestSwitchover_AdviceSkipsNothingElse(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
 	t.Parallel()
 	blue, green := mysqltest.Start(t, mysqltest.MySQL80, mysqltest.Own()), mysqltest.Start(t, mysqltest.MySQL80, mysqltest.Flags("--server-id=2"))
 	green.Follow(t, blue)
