@@ -85,7 +85,7 @@ func (h *header) isArtificial() bool { return h.Flags&flagArtificial != 0 }
 // parse reads the header of raw, a whole event.
 func (h *header) parse(raw []byte) error {
 	if len(raw) < headerSize {
-		return fmt.Errorf("event of %d bytes is shorter than its header; the binlog or the connection is corrupt", len(raw))
+		return fmt.Errorf("event of %d bytes is shorter than its header; the binlog or the connection is corrupt, so check the file with mysqlbinlog, and bypass any proxy", len(raw))
 	}
 	h.Timestamp = binary.LittleEndian.Uint32(raw)
 	h.Type = eventType(raw[4])

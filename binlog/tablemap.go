@@ -49,7 +49,7 @@ func parseTableMap(flavor event.Flavor, body []byte, postHeaderLen int) (*schema
 		m.Columns[i].Nullable = bitAt(nullable, i)
 	}
 	if meta.Err != nil || len(meta.Data) != 0 {
-		return nil, problem.Errorf("table.definition", "%w: table %s: the column metadata does not match the column types", errTableMap, m.ID)
+		return nil, problem.Errorf("binlog.undecodable", "%w: table %s: the column metadata does not match the column types", errTableMap, m.ID)
 	}
 	if err := parseMetadata(flavor, f.Rest(), m); err != nil {
 		return nil, fmt.Errorf("table map of %s: %w", m.ID, err)

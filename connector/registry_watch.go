@@ -2,7 +2,6 @@ package connector
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -11,6 +10,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/internal/base/panics"
+	"cdcd/internal/problem"
 	"cdcd/internal/problem/stall"
 	"cdcd/retry"
 	"cdcd/sink/format"
@@ -21,7 +21,7 @@ import (
 // the schema IDs in use.
 const registryCheckInterval = 25 * time.Second
 
-var errRegistrySilent = errors.New("the schema registry has not responded to a request")
+var errRegistrySilent = problem.New("registry.unavailable", "the schema registry has not responded to a request")
 
 // registryWatch warns if a schema registry has lost its schemas. The connector would not notice
 // otherwise: it caches schema IDs, and keeps writing records that consumers cannot decode.

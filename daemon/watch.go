@@ -109,7 +109,7 @@ func (w *watcher) acceptScan(scan directoryScan) {
 		log.Error("cannot read the connectors directory; the connectors are unchanged", zap.Error(scan.err))
 	}
 	if scan.empty && len(w.files) > 0 {
-		log.Warn("the connectors directory is empty and may not be mounted; to delete its connectors, create a file such as .keep in it")
+		log.Warn("the connectors directory is empty, so the connectors are unchanged; check its mount, or create a file such as .keep in it to confirm their deletion")
 	}
 	w.settings.Config.Connectors.logSkipped(log, slices.DeleteFunc(slices.Clone(scan.skipped), func(name string) bool {
 		return slices.Contains(w.settled.skipped, name)

@@ -151,7 +151,7 @@ func (s *KeySet) addKey(values []event.Value) error {
 		def := &s.table.Columns[s.columns[n]]
 		var ok bool
 		if key[n], ok = s.formatLiteral(n, &values[n]); !ok || (key[n] != invalidLiteral && !isValidKeyValue(def, &values[n])) {
-			return fmt.Errorf("%w: table %s: a key to repair or verify has a value that is not valid for the type of column %s"+adviceStaleKey, ErrInvalidKey, s.table.ID, def.Name)
+			return fmt.Errorf("%w: table %s: a key to repair or verify has a value that does not fit the type of column %s"+adviceStaleKey, ErrInvalidKey, s.table.ID, def.Name)
 		}
 	}
 	if _, repeated := s.index[key.mapKey()]; !repeated {

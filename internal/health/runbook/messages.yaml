@@ -93,7 +93,7 @@
       match:
         - "but has purged its own transactions"
       remedy: >-
-        Run the commands in the message; see [blue/green deployments](guides/cloud.md#bluegreen-deployments).
+        Run the commands in the message, which [skip those transactions](guides/runbook.md#skip-a-transaction); see [blue/green deployments](guides/cloud.md#bluegreen-deployments).
     - code: position.reassigned
       match:
         - "now identifies another transaction"
@@ -883,6 +883,7 @@
     - code: registry.unavailable
       match:
         - "is unavailable for subject"
+        - "the schema registry has not responded to a request"
       remedy: >-
         Check the registry, `schema.registry.url`, the identity provider and the [proxy](reference/formats.md#proxies-and-redirects).
     - code: registry.url

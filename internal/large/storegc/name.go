@@ -64,7 +64,7 @@ func parseReference(r kafka.ScannedRecord) (n objectName, ok bool, err error) {
 		backed := string(h.Name) == largevalue.BackedHeader && string(h.Value) != "\x00"
 		// bakdata's serializer names its own objects <topic>/values/<id>.
 		if string(h.Name) == largevalue.ReferenceHeader || (backed && !bytes.Contains(r.Value, []byte("/values/"))) {
-			return n, false, errors.New("malformed reference: the value does not end in <topic>/<day>/<sha256>")
+			return n, false, errors.New("malformed reference: the record has a large-value header, but its value does not end in <topic>/<day>/<sha256>; check whether another producer wrote it")
 		}
 	}
 	return n, false, nil

@@ -166,7 +166,8 @@ func (s *Set) List(now time.Time) (stalls []Stall) {
 		return cmp.Or(cmp.Compare(a.activity, b.activity), rank(a)-rank(b), b.depth-a.depth, a.since.Compare(b.since), cmp.Compare(a.subject, b.subject))
 	})
 	for _, t := range slices.CompactFunc(tasks, func(a, b *Task) bool { return a.activity == b.activity }) {
-		if stall := t.describe(now); now.Sub(oldest[t.activity]) >= Limit {
+		if now.Sub(oldest[t.activity]) >= Limit {
+			stall := t.describe(now)
 			stall.Since = oldest[t.activity]
 			stalls = append(stalls, stall)
 		}

@@ -204,7 +204,7 @@ func (s *structure) checkUpsert(t *tracer, k, insert change) error {
 			return errors.New("a transform chooses the partition by a value outside the key, so a row's records have no order")
 		}
 		if t.trace(b.Key).before || !s.hasKey(t, b.Key) || (!b.IsTombstone() && !s.value.hasFields(t, b.Value, false)) {
-			return errors.New("the transforms produce a key or fields that depend on the change, and not only on the row")
+			return errors.New("the transforms produce a key or fields that depend on the change (its operation, old row or metadata), and not only on the row")
 		}
 	}
 	return nil
