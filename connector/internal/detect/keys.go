@@ -203,8 +203,6 @@ type keyDescription struct {
 	// each row has its own topic.
 	topic  string
 	schema *shape.Schema
-
-	columns []int // those from which the transforms derive the key
 }
 
 func (c *keyChecker) describe(t *schema.Table, o mark.Output) keyDescription {
@@ -233,7 +231,7 @@ func (c *keyChecker) describe(t *schema.Table, o mark.Output) keyDescription {
 	if r.Partition != nil && !r.Partition.IsNull() {
 		parts = append(parts, samplePartitions(t, r.Partition, row)...)
 	}
-	key := keyDescription{Format: note.Format{Topic: digest(r.Topic), Keys: digest(parts...)}, columns: layout.Columns(r.Key)}
+	key := keyDescription{Format: note.Format{Topic: digest(r.Topic), Keys: digest(parts...)}}
 	if !r.RowTopic && !r.Key.Schema.Schemaless {
 		key.topic, key.schema = r.Topic, r.Key.Schema
 	}
@@ -253,7 +251,7 @@ func (c *keyChecker) describeContract(t *schema.Table, published *contract.Contr
 			parts = append(parts, t.Columns[columns[i]].Name)
 		}
 	}
-	return keyDescription{Format: note.Format{Topic: digest(published.Topic), Keys: digest(parts...)}, topic: published.Topic, schema: key}
+	return keyDescription{note.Format{Topic: digest(published.Topic), Keys: digest(parts...)}, published.Topic, key}
 }
 
 // sampleKey returns a serialized key, or a substitute if it would contain an arbitrary schema id.

@@ -59,19 +59,14 @@ func (w Withholder) isKeyless(t *schema.Table) bool {
 	return key.Topic != "" && key.Keys == ""
 }
 
-// findHiddenKey returns a column of the default record key that the column list excludes, or "".
+// findHiddenKey returns a column of the default record key that the column list excludes, or "". It ignores
+// transforms that replace the key, because a tombstone keeps the original one.
 func (w Withholder) findHiddenKey(t *schema.Table) string {
 	cfg := w.o.session.Connector
 	if custom := cfg.Format.KeyColumns; custom != nil && len(custom(t)) > 0 {
 		return ""
 	}
-	columns := t.Key
-	if len(cfg.Format.Transforms) > 0 {
-		if key := w.o.keys.describe(t, mark.Output{Table: t.ID}); key.Topic != "" {
-			columns = key.columns
-		}
-	}
-	for _, i := range columns {
+	for _, i := range t.Key {
 		if name := t.Columns[i].Name; !cfg.Filter.Column(t.ID, name) {
 			return name
 		}
@@ -107,6 +102,7 @@ func (w Withholder) CheckTopic(ctx context.Context, t *schema.Table) (*pipeline.
 // CheckError implements [pipeline.Withholder].
 func (w Withholder) CheckError(t *schema.Table, err error) *pipeline.Withheld {
 	if !problem.Of(err).Naming || !w.mayWithhold(t) {
+		delete(w.logged, t.ID)
 		return nil
 	}
 	return w.withhold(t, mark.Skipped, problem.WithoutLocation(err))

@@ -83,6 +83,7 @@ var dumpOrders = map[string][]string{
 }
 
 func TestInit_SurvivesDumpsAndChecksums(t *testing.T) {
+	daemontest.SkipUnlessEverything(t) // the audit keeps a short form
 	t.Parallel()
 	for _, version := range daemontest.Variants(mysqltest.MySQL80, mysqltest.MariaDB1011) {
 		t.Run(string(version), func(t *testing.T) {
@@ -230,4 +231,19 @@ func TestBlockingSnapshot_EndsWithoutItsTable(t *testing.T) {
 	}
 	f.exec("INSERT kept VALUES (4, 'later')")
 	f.Until(time.Minute, "the other table continues", func() bool { return f.countRecords(name, "kept") == 4 })
+}
+
+func TestWithheld_HiddenKeyWithTransform(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, setup{})
+	name := f.addConnector("a", map[string]string{
+		"cdcd.table.failure.handling.mode": "mark", "column.exclude.list": `.*\.ssn`,
+		"transforms": "cast", "transforms.cast.type": "org.apache.kafka.connect.transforms.Cast$Key", "transforms.cast.spec": "ssn:string",
+	})
+	f.start()
+	f.exec("CREATE TABLE people (ssn INT PRIMARY KEY, n INT)", "INSERT people VALUES (1, 1)")
+	f.AwaitMarks(name, "people skipped")
+	if records, _ := f.kafka.Read(t.Context(), f.topic(name, "people")); len(records) > 0 {
+		t.Error("a record key reveals a hidden column")
+	}
 }
