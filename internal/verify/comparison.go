@@ -22,6 +22,7 @@ type comparison struct {
 	barrier func(context.Context) error
 	// findExisting is [rows.Table.FindExisting], or nil unless a filter can drop rows.
 	findExisting func(context.Context, []rows.Key) ([]bool, error)
+	yield        <-chan struct{} // see Unattended.Yield; may be nil
 	meter        *meter
 	scanned      scanState
 

@@ -145,6 +145,25 @@ func TestComparison_ResumesWithoutRereading(t *testing.T) {
 	}
 }
 
+func TestComparison_YieldsWithoutRereading(t *testing.T) {
+	path, m, yield := filepath.Join(t.TempDir(), "t"), newIdleModel(), make(chan struct{})
+	close(yield)
+	for id := range modelKeys {
+		m.table[id] = m.newValue()
+		m.produce(modelRecord(id, m.table[id]))
+	}
+	m.table[3] = m.newValue()
+	for want := 8; want <= modelKeys; want += 8 { // each run reads one range
+		c := &comparison{table: m, topic: m, barrier: m.barrier, meter: &meter{}, path: path, bufferBytes: 1 << 10, yield: yield}
+		if _, err := c.findCandidates(t.Context()); !errors.Is(err, ErrYielded) || m.rowsRead != want {
+			t.Fatalf("got the error %v after %d rows, want %d", err, m.rowsRead, want)
+		}
+	}
+	if found, err := m.verify(t, path, 1<<10); err != nil || !maps.Equal(found, map[int]Outcome{3: Different}) || m.rowsRead > modelKeys+2 {
+		t.Errorf("got %v and the error %v after %d rows", found, err, m.rowsRead)
+	}
+}
+
 // BenchmarkJoin spills and joins a row and its record.
 func BenchmarkJoin(b *testing.B) {
 	c := &comparison{meter: &meter{}, path: filepath.Join(b.TempDir(), "t"), bufferBytes: sorterBytes}

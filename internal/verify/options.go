@@ -34,7 +34,7 @@ type Options struct {
 	// Unattended is set in the daemon. Its output replaces Tables.
 	Unattended *Unattended
 
-	// WorkDir receives a subdirectory for the connector, which a complete run removes.
+	// WorkDir receives a subdirectory for the connector, or for the output of Unattended. A complete run removes it.
 	WorkDir  string
 	Restart  bool              // discard the checkpoints of an interrupted run
 	Throttle *throttle.Limiter // limits the reads of tables; may be nil
@@ -82,4 +82,7 @@ type Progress struct {
 	// Done and Total count rows and records, or keys. Total is an estimate, and 0 while Waiting.
 	Done, Total int64
 	Left        time.Duration // for this step; 0 if unknown
+	// Resumable is zero unless the run would obey Unattended.Yield. It is then the time of the scan's first
+	// read, which an earlier run may have made.
+	Resumable time.Time
 }

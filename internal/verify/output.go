@@ -55,7 +55,7 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 		return err
 	}
 	if u := v.Unattended; u != nil {
-		c.bufferBytes, r.table.pace = unattendedSorterBytes, u.Pace
+		c.bufferBytes, c.yield, r.table.pace = unattendedSorterBytes, u.Yield, u.Pace
 		c.share = u.Quota.Open(spill.Job{Dir: v.dir, Name: hashStrings(v.Config.Name, filepath.Base(c.path)), Version: v.Identity})
 		defer c.share.Close()
 	}

@@ -12,6 +12,8 @@ import (
 // meter measures the current step. It is safe for concurrent use.
 type meter struct {
 	done, total atomic.Int64
+	// A scan also measures the table alone, because it may take much longer than the topic.
+	rowsRead, rowsLeft atomic.Int64
 
 	mu      sync.Mutex
 	current Progress // Done is the value at the step's start
@@ -30,6 +32,21 @@ func (m *meter) startStep(step Step, done, total int64) {
 	m.current.Step, m.current.Done, m.started = step, done, time.Now()
 	m.done.Store(done)
 	m.total.Store(total)
+	m.rowsLeft.Store(0)
+	m.rowsRead.Store(0)
+}
+
+func (m *meter) addRows(n int64) {
+	m.done.Add(n)
+	m.rowsRead.Add(n)
+	m.rowsLeft.Add(-n)
+}
+
+// setResumable sets [Progress.Resumable].
+func (m *meter) setResumable(started time.Time) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.current.Resumable = started
 }
 
 // renameStep changes the step without restarting its measurement.
@@ -45,9 +62,13 @@ func (m *meter) progress(now time.Time) Progress {
 	p := m.current
 	p.Done = m.done.Load()
 	p.Total = max(p.Done, m.total.Load())
-	if measured := p.Done - m.current.Done; measured > 0 {
-		p.Left = time.Duration(float64(now.Sub(m.started)) * float64(p.Total-p.Done) / float64(measured))
+	extrapolate := func(measured, left int64) time.Duration {
+		if measured <= 0 {
+			return 0
+		}
+		return time.Duration(float64(now.Sub(m.started)) * float64(left) / float64(measured))
 	}
+	p.Left = max(extrapolate(p.Done-m.current.Done, p.Total-p.Done), extrapolate(m.rowsRead.Load(), m.rowsLeft.Load()))
 	return p
 }
 

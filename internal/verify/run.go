@@ -72,7 +72,11 @@ func Run(ctx context.Context, options Options) (*Report, error) {
 	} else if err != nil {
 		return &v.report, err
 	}
-	dir, err := lockWorkDir(v.WorkDir, v.Config.Name, v.Restart)
+	path := workDirOf(v.WorkDir, v.Config.Name)
+	if v.Unattended != nil {
+		path = outputDirOf(v.WorkDir, v.Config.Name, v.Unattended.Output)
+	}
+	dir, err := lockWorkDir(path, v.Restart)
 	if err != nil {
 		return &v.report, err
 	}
@@ -80,7 +84,7 @@ func Run(ctx context.Context, options Options) (*Report, error) {
 	defer v.disconnect()
 	v.dir = dir.Name()
 	if err := v.run(ctx); err != nil {
-		if LacksSpace(err) { // the files would only obstruct other runs
+		if LacksSpace(err) && !IsCrowded(err) { // the files would only obstruct other runs
 			_ = os.RemoveAll(v.dir) // they expire otherwise
 		}
 		_ = os.Remove(v.dir) // succeeds if there is no checkpoint
@@ -98,6 +102,12 @@ func Run(ctx context.Context, options Options) (*Report, error) {
 func LacksSpace(err error) bool {
 	_, ok := errors.AsType[*spill.SpaceError](err)
 	return ok
+}
+
+// IsCrowded reports whether a scan was refused only because other runs use Unattended.Quota. It keeps its checkpoints.
+func IsCrowded(err error) bool {
+	e, ok := errors.AsType[*spill.SpaceError](err)
+	return ok && e.Crowded
 }
 
 func (v *verifier) run(ctx context.Context) error {

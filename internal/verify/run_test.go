@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cdcd/event"
+	"cdcd/internal/mark"
 	"cdcd/internal/verify/repair"
 )
 
@@ -81,6 +82,33 @@ func TestRepairQueue_SplitsAndResends(t *testing.T) {
 	}
 }
 
+func TestMeter_EstimatesTimeOfSlowTable(t *testing.T) {
+	var m meter
+	m.startStep(Reading, 0, 2000)
+	m.rowsLeft.Store(1000)
+	m.done.Add(1000) // the whole topic
+	m.addRows(10)
+	if got := m.progress(m.started.Add(time.Second)).Left; got != 99*time.Second {
+		t.Errorf("got %s, want 99 s", got)
+	}
+}
+
+func TestRemoveCheckpoints_KeepsOtherOutputs(t *testing.T) {
+	parent, a, b := t.TempDir(), mark.Output{Contract: "a"}, mark.Output{Contract: "b"}
+	for _, path := range []string{outputDirOf(parent, "shop", a), outputDirOf(parent, "shop", b), outputDirOf(parent, "crm", a)} {
+		check(t, os.Mkdir(path, 0o700))
+		if !workDirName.MatchString(filepath.Base(path)) {
+			t.Errorf("%s would never expire", path)
+		}
+	}
+	RemoveOutputCheckpoints(parent, "shop", a)
+	afterOutput, _ := os.ReadDir(parent)
+	RemoveCheckpoints(parent, "shop")
+	if afterConnector, _ := os.ReadDir(parent); len(afterOutput) != 2 || len(afterConnector) != 1 {
+		t.Errorf("got %v, and then %v", afterOutput, afterConnector)
+	}
+}
+
 func TestLockWorkDir_DiscardsOldCheckpoints(t *testing.T) {
 	for _, c := range []struct {
 		hours   []int
@@ -88,14 +116,14 @@ func TestLockWorkDir_DiscardsOldCheckpoints(t *testing.T) {
 		kept    int
 	}{{[]int{1, 30}, false, 2}, {[]int{1}, true, 0}, {[]int{7}, false, 0}, {[]int{1, 80}, false, 0}} {
 		parent := t.TempDir()
-		dir, err := lockWorkDir(parent, "shop", false)
+		dir, err := lockWorkDir(workDirOf(parent, "shop"), false)
 		check(t, err)
 		for _, age := range c.hours {
 			file := filepath.Join(dir.Name(), strconv.Itoa(age))
 			check(t, errors.Join(os.WriteFile(file, nil, 0o600), os.Chtimes(file, time.Time{}, time.Now().Add(-time.Duration(age)*time.Hour))))
 		}
 		check(t, dir.Close())
-		dir, err = lockWorkDir(parent, "shop", c.restart)
+		dir, err = lockWorkDir(workDirOf(parent, "shop"), c.restart)
 		check(t, err)
 		if files, _ := os.ReadDir(dir.Name()); len(files) != c.kept {
 			t.Errorf("%+v: kept %v", c, files)

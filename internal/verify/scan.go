@@ -145,20 +145,43 @@ func (c *comparison) scan(ctx context.Context, state *scanState, rows, records *
 		state.Topic.Position = c.topic.startOffsets()
 	}
 	c.meter.startStep(Reading, state.Table.Rows+state.Topic.Records, max(estimate, state.Table.Rows)+state.Topic.Records)
+	c.meter.rowsLeft.Store(estimate - state.Table.Rows)
+	defer c.meter.setResumable(time.Time{})
 	addRecord := func(r *record) error { return state.Topic.addRecord(r, records) }
+	tableRead, topicRead := make(chan struct{}), make(chan struct{})
 	group, groupCtx := errgroup.WithContext(ctx)
+	// The table's reader decides when to yield, because the topic's state is valid at any time.
 	group.Go(func() (err error) {
 		defer panics.Recover(groupCtx, &err)
-		return c.scanTable(groupCtx, &state.Table, rows)
+		if err := c.scanTable(groupCtx, &state.Table, rows); err != nil {
+			return err
+		}
+		close(tableRead)
+		select {
+		case <-c.yield:
+			return ErrYielded
+		case <-topicRead:
+			return nil
+		case <-groupCtx.Done():
+			return nil // the topic's reader reports the error
+		}
 	})
 	group.Go(func() (err error) {
 		defer panics.Recover(groupCtx, &err)
-		return c.readToEnd(groupCtx, &state.Topic.Position, addRecord)
-	})
-	if err := group.Wait(); err != nil {
+		if err := c.readToEnd(groupCtx, &state.Topic.Position, addRecord); err != nil {
+			return err
+		}
+		select {
+		case <-tableRead:
+		case <-groupCtx.Done():
+			return context.Cause(groupCtx)
+		}
+		if err = c.catchUp(groupCtx, &state.Topic.Position, addRecord); err == nil {
+			close(topicRead)
+		}
 		return err
-	}
-	return c.catchUp(ctx, &state.Topic.Position, addRecord)
+	})
+	return group.Wait()
 }
 
 func (c *comparison) scanTable(ctx context.Context, state *tableState, out *scanWriter) error {
@@ -177,10 +200,18 @@ func (c *comparison) scanTable(ctx context.Context, state *tableState, out *scan
 		if err := c.scanRange(ctx, state, out); err != nil {
 			return err
 		}
+		c.meter.setResumable(state.Started)
+		select {
+		case <-c.yield:
+			return ErrYielded
+		default:
+		}
 		if err := out.checkpointIfDue(); err != nil {
 			return err
 		}
 	}
+	c.meter.rowsLeft.Store(0)
+	c.meter.setResumable(state.Started)
 	return nil
 }
 
@@ -217,7 +248,7 @@ func (c *comparison) scanRange(ctx context.Context, state *tableState, out *scan
 	state.Rows += count
 	state.Keyless += keyless
 	state.Rejections = rejections
-	c.meter.done.Add(count)
+	c.meter.addRows(count)
 	return nil
 }
 

@@ -2,6 +2,7 @@ package verify
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -14,6 +15,9 @@ import (
 // the garbage collector run sooner.
 const unattendedSorterBytes = 6 << 20
 
+// ErrYielded means that a run has obeyed Unattended.Yield.
+var ErrYielded = errors.New("the scan was interrupted for another one")
+
 // Unattended configures a run whose findings no operator sees.
 type Unattended struct {
 	Output mark.Output // the only one to verify
@@ -22,6 +26,9 @@ type Unattended struct {
 	Quota  *spill.Quota
 	// Pace is called before each query. It blocks to give the stream priority.
 	Pace func(context.Context) error
+	// Yield is closed to end the scan with [ErrYielded], after a checkpoint of all that it has read. The later
+	// steps ignore it, and so does the scan of a table that is read with a single query.
+	Yield <-chan struct{}
 	// ProducerID returns the ID with which the connector currently writes to Kafka.
 	ProducerID func() int64
 	// Marks and Guards return the current facts, which may be newer than the scan.

@@ -8,9 +8,11 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"syscall"
 	"time"
 
+	"cdcd/internal/mark"
 	"cdcd/internal/problem"
 )
 
@@ -22,8 +24,8 @@ const (
 
 const workDirPrefix = "connector-"
 
-// workDirName matches the results of workDirOf. Their parent may contain other files of the user.
-var workDirName = regexp.MustCompile("^" + workDirPrefix + "[0-9a-f]{24}$")
+// workDirName matches the results of workDirOf and outputDirOf. Their parent may contain other files of the user.
+var workDirName = regexp.MustCompile("^" + workDirPrefix + "[0-9a-f]{24}(-[0-9a-f]{24})?$")
 
 // DefaultWorkDir returns the work directory of cdcd verify for the current user. It avoids the temporary
 // directory, which is often in memory.
@@ -39,9 +41,23 @@ func workDirOf(parent, connector string) string {
 	return filepath.Join(parent, workDirPrefix+hashStrings(connector))
 }
 
-// RemoveCheckpoints deletes a connector's files in Options.WorkDir.
-func RemoveCheckpoints(workDir, connector string) error {
-	return os.RemoveAll(workDirOf(workDir, connector))
+func outputDirOf(parent, connector string, o mark.Output) string {
+	return workDirOf(parent, connector) + "-" + hashStrings(o.Table.Database, o.Table.Name, o.Contract)
+}
+
+// RemoveCheckpoints deletes a connector's files in Options.WorkDir. It ignores errors, because the files expire.
+func RemoveCheckpoints(workDir, connector string) {
+	entries, _ := os.ReadDir(workDir)
+	for _, e := range entries {
+		if path := filepath.Join(workDir, e.Name()); strings.HasPrefix(path, workDirOf(workDir, connector)) {
+			_ = os.RemoveAll(path)
+		}
+	}
+}
+
+// RemoveOutputCheckpoints is like [RemoveCheckpoints] for the unattended runs of one output.
+func RemoveOutputCheckpoints(workDir, connector string, o mark.Output) {
+	_ = os.RemoveAll(outputDirOf(workDir, connector, o))
 }
 
 // ExpireCheckpoints deletes the files in Options.WorkDir that no run would resume. It ignores errors,
@@ -58,9 +74,8 @@ func ExpireCheckpoints(workDir string) {
 	}
 }
 
-// lockWorkDir creates and locks a connector's directory. Closing the file releases the lock.
-func lockWorkDir(parent, connector string, restart bool) (*os.File, error) {
-	path := workDirOf(parent, connector)
+// lockWorkDir creates and locks the directory of a run. Closing the file releases the lock.
+func lockWorkDir(path string, restart bool) (*os.File, error) {
 	if err := os.MkdirAll(path, 0o700); err != nil {
 		return nil, problem.Kind{Advice: problem.Advise("set --work-dir")}.Errorf("cannot create the work directory: %w", err)
 	}

@@ -2300,6 +2300,10 @@
       remedy: >-
         The command retries. If it still fails, run it again.
     - match:
+        - "the scan was interrupted for another one"
+      remedy: >-
+        No action is needed. The scan resumes after the work that has priority.
+    - match:
         - "the table is an outbox"
         - "the table is the connector's signal table"
         - "the contract is an event stream"

@@ -3,8 +3,6 @@ package auto
 import (
 	"context"
 	"path/filepath"
-	"slices"
-	"sync"
 	"time"
 
 	"cdcd/connector/config"
@@ -14,10 +12,6 @@ import (
 	"cdcd/retry"
 	"cdcd/sink/kafka"
 )
-
-// maxRuns limits the verifications of a node. Only one may be a background run, so that a repair does not
-// wait for the schedules of other connectors.
-const maxRuns = 2
 
 // NodeConfig holds the dependencies of a [Node].
 type NodeConfig struct {
@@ -33,10 +27,7 @@ type Node struct {
 	NodeConfig
 
 	quota spill.Quota
-
-	mu      sync.Mutex // guards the fields below
-	running []*ticket
-	waiting []*ticket // in the order of arrival
+	queue queue
 }
 
 // Host connects a connector to its node.
@@ -51,47 +42,7 @@ func NewNode(cfg NodeConfig) *Node {
 	return &Node{NodeConfig: cfg, quota: spill.Quota{Dir: cfg.WorkDir, MaxBytes: cfg.MaxBytes}}
 }
 
-// ticket is a request for one of the node's runs.
-type ticket struct {
-	background bool
-	admitted   chan struct{}
-}
-
-// acquire waits until the node can start another run.
-func (n *Node) acquire(ctx context.Context, background bool) (release func(), _ error) {
-	t := &ticket{background, make(chan struct{})}
-	n.changeQueue(func() { n.waiting = append(n.waiting, t) })
-	release = func() {
-		isOwn := func(other *ticket) bool { return other == t }
-		n.changeQueue(func() {
-			n.running, n.waiting = slices.DeleteFunc(n.running, isOwn), slices.DeleteFunc(n.waiting, isOwn)
-		})
-	}
-	select {
-	case <-t.admitted:
-		return release, nil
-	case <-ctx.Done():
-		release()
-		return nil, context.Cause(ctx)
-	}
-}
-
-// changeQueue calls change, and then admits the oldest tickets that fit.
-func (n *Node) changeQueue(change func()) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	change()
-	n.waiting = slices.DeleteFunc(n.waiting, func(t *ticket) bool {
-		if len(n.running) == maxRuns || (t.background && slices.ContainsFunc(n.running, func(t *ticket) bool { return t.background })) {
-			return false
-		}
-		n.running = append(n.running, t)
-		close(t.admitted)
-		return true
-	})
-}
-
-// workDir separates the two kinds of runs, so that a repair keeps the checkpoints of a run that it interrupts.
+// workDir separates the two kinds of runs, because a checkpoint from before a mark cannot clear it.
 func (n *Node) workDir(background bool) string {
 	if background {
 		return filepath.Join(n.WorkDir, "background")
@@ -99,11 +50,15 @@ func (n *Node) workDir(background bool) string {
 	return filepath.Join(n.WorkDir, "marked")
 }
 
+func (n *Node) removeFiles(connector string, j job) {
+	verify.RemoveOutputCheckpoints(n.workDir(j.trigger.isBackground()), connector, j.output)
+}
+
 // Forget deletes the files of a deleted connector. n may be nil.
 func (n *Node) Forget(connector string) {
 	if n != nil {
 		for _, background := range []bool{false, true} {
-			_ = verify.RemoveCheckpoints(n.workDir(background), connector) // ExpireFiles retries
+			verify.RemoveCheckpoints(n.workDir(background), connector)
 		}
 	}
 }

@@ -47,7 +47,7 @@ const (
 	byMark
 )
 
-// isBackground reports whether a repair may interrupt the run.
+// isBackground reports whether the run is limited to one of the node's slots.
 func (t trigger) isBackground() bool { return t != byMark }
 
 // situation holds the facts that decide when an output is verified.

@@ -45,7 +45,7 @@ func NewMetrics(runs, keys *prometheus.CounterVec) Metrics {
 // run is one verification of an output.
 type run struct {
 	*Scheduler
-	job
+	turn
 
 	started time.Time
 	before  record
@@ -63,9 +63,11 @@ type run struct {
 	unproven, omitted mark.Serial
 }
 
-// execute calls verifyOutput, and stores the outcome unless ctx has ended.
-func (s *Scheduler) execute(ctx context.Context, j job, verifyOutput func(context.Context, *run) error) {
-	r := &run{Scheduler: s, job: j, started: time.Now(), before: s.load(j.output), marks: s.cfg.Marks.MarksOf(j.output), omitted: s.cfg.Marks.Omitted(j.output)}
+// execute calls verifyOutput, and stores the outcome unless ctx has ended. It returns true if the job needs
+// another turn instead.
+func (s *Scheduler) execute(ctx context.Context, t turn, verifyOutput func(context.Context, *run) error) (resumes bool) {
+	j := t.job
+	r := &run{Scheduler: s, turn: t, started: time.Now(), before: s.load(j.output), marks: s.cfg.Marks.MarksOf(j.output), omitted: s.cfg.Marks.Omitted(j.output)}
 	r.repairs = ((s.cfg.Policy.Auto || r.before.Wait != nil) && !r.before.isHalted()) || r.before.Request.Repair
 	log := s.cfg.Logger.With(zap.Stringer("output", j.output))
 	r.task = stall.New(ctx, stall.Verification, j.output.String())
@@ -78,10 +80,15 @@ func (s *Scheduler) execute(ctx context.Context, j job, verifyOutput func(contex
 	err := panics.Supervise(r.task.Inside(ctx), unwindTimeout, func(ctx context.Context) error { return verifyOutput(ctx, r) }, func(e *panics.Error) { stack = e.Stack })
 	switch stalled := r.unsettled.Load() && errors.Is(context.Cause(ctx), errStalled); {
 	case err != nil && ctx.Err() != nil && !stalled:
-		return
+		return false
+	case errors.Is(err, verify.ErrYielded):
+		log.Debug("interrupted a scan for another one")
+		return true
+	case verify.IsCrowded(err) && s.cfg.Node.resolveCrowding(t.ticket):
+		return true
 	case j.trigger == byDoubt && verify.LacksSpace(err):
 		r.skip(log, err.Error())
-		return
+		return false
 	case err != nil:
 		s.cfg.Metrics.Runs.WithLabelValues(failed).Inc()
 		text := err.Error()
@@ -91,13 +98,13 @@ func (s *Scheduler) execute(ctx context.Context, j job, verifyOutput func(contex
 		log.Warn("a verification failed", zap.String("error", text), zap.String("stack", stack))
 		s.update(j.output, func(rec *record) { r.recordFailure(rec, text, stalled) })
 		s.failures.report(j.output, problem.WithoutAdvice(err))
-		if verify.LacksSpace(err) && !j.trigger.isBackground() { // the scan that it has interrupted cannot free its space
-			_ = verify.RemoveCheckpoints(s.cfg.Node.workDir(true), s.cfg.Connector)
+		if verify.LacksSpace(err) && !j.trigger.isBackground() { // the queue does not know the scans of an earlier session
+			verify.RemoveCheckpoints(s.cfg.Node.workDir(true), s.cfg.Connector)
 		}
-		if r.before.Attempts%2 == 1 { // a checkpoint can be the cause
-			_ = verify.RemoveCheckpoints(s.cfg.Node.workDir(j.trigger.isBackground()), s.cfg.Connector) // the next run reports an error
+		if r.before.Attempts%2 == 1 && !verify.IsCrowded(err) { // a checkpoint can be the cause
+			s.cfg.Node.removeFiles(s.cfg.Connector, j)
 		}
-		return
+		return false
 	}
 	v := r.report.Verified[0]
 	s.cfg.Metrics.Runs.WithLabelValues(string(v.Verdict)).Inc()
@@ -110,6 +117,7 @@ func (s *Scheduler) execute(ctx context.Context, j job, verifyOutput func(contex
 		}
 	}
 	s.update(j.output, func(rec *record) { r.recordResult(rec, v.Through) })
+	return false
 }
 
 // skip leaves an output unverified, with a notice instead of a failure. A retry reads only the estimates.
@@ -157,7 +165,7 @@ func (r *run) recordFailure(rec *record, text string, stalled bool) {
 	if rec.isHalted() {
 		rec.Error += "; automatic repair of this topic resumes after you repair it with cdcd verify or on the status page"
 	}
-	rec.backOff(r.started, time.Now().UTC())
+	rec.backOff(r.started.Add(-r.spent), time.Now().UTC())
 	if rec.Attempts >= maxAttempts || rec.isHalted() {
 		r.endRequest(rec)
 	}
@@ -166,20 +174,20 @@ func (r *run) recordFailure(rec *record, text string, stalled bool) {
 func (r *run) recordResult(rec *record, through mark.Serial) {
 	now := time.Now().UTC()
 	if r.repairs {
-		rec.pause(r.marks, r.started, now)
+		rec.pause(r.marks, r.started.Add(-r.spent), now)
 		if (r.wait != nil || r.confirmed || r.report.Results[0].NeedsNoRepair()) && !r.hasLaterRequest(rec) { // that request may be an approval
 			rec.Wait, rec.Exempt, rec.All = r.wait, r.exempt, r.wait != nil && r.before.coversAll()
 		}
 		rec.Checked = (time.Time{})
 		if rec.Wait != nil {
-			rec.Checked = r.started.UTC()
+			rec.Checked = earliest(r.started, r.first).UTC()
 		}
 		if r.wait != nil { // the wait has its own remedy
 			rec.Last.Reason = ""
 		}
 	}
 	if r.repairs && r.wait == nil && r.report.Results[0].IsTransient() && rec.Attempts+1 < maxAttempts {
-		rec.backOff(r.started, now)
+		rec.backOff(r.started.Add(-r.spent), now)
 		return
 	}
 	rec.Attempts, rec.Retry = 0, time.Time{}

@@ -121,7 +121,7 @@ func TestGuards_CheckOriginOfKeys(t *testing.T) {
 				virtual.Sleep(time.Second)
 				playStep(t, s, step)
 			}
-			r := &run{Scheduler: s, job: job{output: outputNamed("a")}, before: s.load(outputNamed("a"))}
+			r := &run{Scheduler: s, turn: turn{job: job{output: outputNamed("a")}}, before: s.load(outputNamed("a"))}
 			found.Guards = new(r.guards("all"))
 			if d := found.Decide(); (d.Action == decide.Run) != (want == "") || !strings.Contains(d.Reason, want) {
 				t.Errorf("%s: got %+v, want %q", steps, d, want)
@@ -148,7 +148,7 @@ func TestRecordResult_KeepsUnverifiableMarksDue(t *testing.T) {
 		playStep(t, s, "tables=a")
 		marks.Add(mark.Cause{Reason: mark.Values, Outputs: []mark.Output{a}, Position: "0-1-1"}, "test")
 		marks.SetTable(a.Table, c.atStart)
-		r := &run{Scheduler: s, job: job{output: a}, marks: marks.MarksOf(a), repairs: true, report: &verify.Report{Results: []*verify.Result{{}}}}
+		r := &run{Scheduler: s, turn: turn{job: job{output: a}}, marks: marks.MarksOf(a), repairs: true, report: &verify.Report{Results: []*verify.Result{{}}}}
 		marks.SetTable(a.Table, c.atEnd)
 		var rec record
 		r.recordResult(&rec, 9)

@@ -2,6 +2,7 @@ package auto
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,7 +16,6 @@ import (
 	"cdcd/internal/mark"
 	"cdcd/internal/mark/note"
 	"cdcd/internal/problem/stall"
-	"cdcd/internal/verify"
 	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 )
@@ -142,46 +142,36 @@ func (s *Scheduler) Run(ctx context.Context) {
 	}
 }
 
-// activeRun is a run in the background.
-type activeRun struct {
-	job
-	interrupt context.CancelFunc
-	done      chan struct{}
-}
-
 // serveSession surveys the outputs whenever they may have changed, also during a run.
 func (s *Scheduler) serveSession(ctx context.Context, a *attachment) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	tools := toolbox{Scheduler: s, session: a.Session}
 	surveyor := &surveyor{Scheduler: s}
-	var active activeRun
+	var active chan struct{} // closed at the end of the current run; nil between runs
+	var current turn
 	defer func() {
 		cancel(nil)
-		if active.done != nil {
-			<-active.done
+		if active != nil {
+			<-active
 		}
+		s.cfg.Node.queue.withdraw(s)
 		tools.close()
 	}()
 	for {
 		view, outdated := surveyor.refresh(time.Now())
 		s.failures.keep(func(o mark.Output) bool { return view.willRun(o) && s.load(o).Error != "" })
-		switch next := s.chooseJob(ctx, view); {
-		case active.done != nil:
-			// Only the scan has checkpoints.
-			if p := s.progress.Load(); next.trigger == byMark && active.trigger.isBackground() && (p == nil || p.Step == string(verify.Reading)) {
-				active.interrupt()
-			}
-		case next.trigger != none:
-			active = s.startRun(ctx, next, &tools)
-		default:
+		jobs := s.listJobs(ctx, view, s.cfg.Node.listStarted(s))
+		if next, ok := s.cfg.Node.offer(s, jobs, active == nil, view.isObsolete); ok {
+			current, active = next, s.startRun(ctx, next, &tools)
+		} else if active == nil {
 			tools.closeIfIdle()
 		}
 		var poll <-chan time.Time
-		if s.cfg.Policy.IsEnabled() || outdated || view.needsPolling || active.done != nil || tools.isOpen() {
+		if s.cfg.Policy.IsEnabled() || outdated || view.needsPolling || active != nil || tools.isOpen() {
 			poll = time.After(pollInterval)
 		}
 		wake := s.wake
-		if active.done != nil { // a repair updates its record for each batch
+		if active != nil { // a repair updates its record for each batch
 			wake = nil
 		}
 		select {
@@ -192,28 +182,74 @@ func (s *Scheduler) serveSession(ctx context.Context, a *attachment) {
 				cancel(errStalled)
 			}
 			return
-		case <-active.done:
-			surveyor.refreshOutput(active.output, time.Now())
-			active = activeRun{}
+		case <-active:
+			surveyor.refreshOutput(current.output, time.Now())
+			active = nil
 		case <-wake:
 		case <-poll:
 		}
 	}
 }
 
-func (s *Scheduler) startRun(ctx context.Context, j job, tools *toolbox) activeRun {
-	runCtx, interrupt := context.WithCancel(ctx)
-	done := make(chan struct{})
+func (s *Scheduler) startRun(ctx context.Context, t turn, tools *toolbox) (done chan struct{}) {
+	done = make(chan struct{})
 	go func() {
 		defer close(done)
 		defer panics.Recover(ctx, nil)
-		defer interrupt()
-		release, err := s.cfg.Node.acquire(runCtx, j.trigger.isBackground())
-		if err != nil {
-			return
-		}
-		defer release()
-		s.execute(runCtx, j, tools.verify)
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		s.cfg.Node.queue.endTurn(t.ticket, s.execute(ctx, t, tools.verify))
 	}()
-	return activeRun{j, interrupt, done}
+	return done
+}
+
+// job is an output that is due.
+type job struct {
+	output  mark.Output
+	trigger trigger
+	due     time.Time
+}
+
+// sharesScan reports whether two jobs use the same checkpoints.
+func (j job) sharesScan(other job) bool {
+	return j.output == other.output && j.trigger.isBackground() == other.trigger.isBackground()
+}
+
+// listJobs returns the started jobs that are still due, and the other one that has waited longest for the
+// highest trigger. It omits the outputs with an unfinished snapshot, whose comparison would be inconclusive.
+func (s *Scheduler) listJobs(ctx context.Context, v *survey, started []job) (jobs []job) {
+	var stream *repair.BarrierResponse
+	var best job
+	now := time.Now()
+	for _, p := range v.plans {
+		by := p.trigger(now)
+		j := job{p.status.Output, by, p.due[by]}
+		isStarted := slices.ContainsFunc(started, j.sharesScan)
+		if by == none || (!isStarted && (by < best.trigger || (by == best.trigger && !j.due.Before(best.due)))) {
+			continue
+		}
+		if stream == nil {
+			response, err := s.cfg.Barrier(ctx, repair.BarrierRequest{}) // does not wait
+			if stream = &response; err != nil || !stream.Streaming {
+				return nil
+			}
+		}
+		switch {
+		case stream.IsSnapshotting(j.output):
+		case isStarted:
+			jobs = append(jobs, j)
+		default:
+			best = j
+		}
+	}
+	if best.trigger != none {
+		jobs = append(jobs, best)
+	}
+	return jobs
+}
+
+// isObsolete reports whether no run will resume a job whose first turn began at the given time.
+func (v *survey) isObsolete(j job, first time.Time) bool {
+	i, found := v.find(j.output)
+	return !found || v.plans[i].due[j.trigger].IsZero() || v.plans[i].status.Time.After(first)
 }

@@ -22,37 +22,6 @@ import (
 	"cdcd/schema"
 )
 
-func TestNode_LimitsRuns(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		n := NewNode(NodeConfig{})
-		var admitted [4]atomic.Bool
-		var end [4]context.CancelFunc
-		for i, background := range []bool{true, true, false, false} {
-			ctx, cancel := context.WithCancel(t.Context())
-			end[i] = cancel
-			go func() {
-				if release, err := n.acquire(ctx, background); err == nil {
-					admitted[i].Store(true)
-					context.AfterFunc(ctx, release)
-				}
-			}()
-			synctest.Wait()
-		}
-		for _, step := range []struct {
-			end  int
-			want [4]bool
-		}{{-1, [4]bool{true, false, true, false}}, {2, [4]bool{true, false, true, true}}, {0, [4]bool{true, true, true, true}}} {
-			if step.end >= 0 {
-				end[step.end]()
-			}
-			synctest.Wait()
-			if got := [4]bool{admitted[0].Load(), admitted[1].Load(), admitted[2].Load(), admitted[3].Load()}; got != step.want {
-				t.Errorf("after run %d has ended: admitted %v, want %v", step.end, got, step.want)
-			}
-		}
-	})
-}
-
 type changeTopics struct{ mark.Scope }
 
 func (changeTopics) Outputs(t *schema.Table, _ mark.Reason) []mark.Output {
@@ -131,7 +100,7 @@ func TestExecute_SkipsUnverifiedOutputThatDoesNotFit(t *testing.T) {
 	for by, fails := range map[trigger]bool{byDoubt: false, bySchedule: true, byMark: true} {
 		node, o := NewNode(NodeConfig{WorkDir: t.TempDir(), MaxBytes: 1e6}), outputNamed("t")
 		s := New(Config{Host: Host{Node: node}, Marks: mark.NewRecorder(mark.Config{Scope: changeTopics{}}), Logger: zap.NewNop(), Metrics: NewMetrics(counter, counter)})
-		s.execute(t.Context(), job{o, by}, func(context.Context, *run) error { return node.quota.Open(spill.Job{Dir: node.WorkDir}).Claim(2e6) })
+		s.execute(t.Context(), turn{job: job{output: o, trigger: by}}, func(context.Context, *run) error { return node.quota.Open(spill.Job{Dir: node.WorkDir}).Claim(2e6) })
 		r := s.load(o)
 		if (r.Error != "") != fails || !strings.Contains(r.Error+r.Last.Reason, "verify.megabytes") || r.Retry.IsZero() || !r.Time.IsZero() {
 			t.Errorf("trigger %d: got %+v", by, r)

@@ -2,14 +2,12 @@ package auto
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"time"
 
 	"cdcd/internal/health/status"
 	"cdcd/internal/mark"
 	"cdcd/internal/mark/note"
-	"cdcd/internal/verify/repair"
 	"cdcd/schema"
 )
 
@@ -60,8 +58,8 @@ func (s *surveyor) refresh(now time.Time) (_ *survey, outdated bool) {
 	since, marks := s.readScheduleStart(now), countDamage(s.cfg.Marks.List())
 	var plans []outputPlan
 	watched := map[schema.ID]bool{}
-	if running := s.progress.Load(); running != nil {
-		watched[running.Output.Table] = true
+	for _, j := range s.cfg.Node.listStarted(s.Scheduler) {
+		watched[j.output.Table] = true
 	}
 	if s.cfg.Policy.IsEnabled() || len(note.Verification.Names(s.cfg.Marks)) > 0 {
 		causes, known := map[mark.Output]noticed{}, map[mark.Output]time.Time{}
@@ -187,34 +185,4 @@ func (s *Scheduler) listOutputs() (outputs []mark.Output) {
 	}
 	slices.SortFunc(outputs, mark.Output.Compare)
 	return outputs
-}
-
-// job is an output that is due.
-type job struct {
-	output  mark.Output
-	trigger trigger
-}
-
-// chooseJob returns the output that has waited longest for the highest trigger. It omits those with an
-// unfinished snapshot, whose comparison would be inconclusive.
-func (s *Scheduler) chooseJob(ctx context.Context, v *survey) (best job) {
-	var stream *repair.BarrierResponse
-	var bestDue time.Time
-	now := time.Now()
-	for _, p := range v.plans {
-		j := job{p.status.Output, p.trigger(now)}
-		if j.trigger == none || j.trigger < best.trigger || (j.trigger == best.trigger && !p.due[j.trigger].Before(bestDue)) {
-			continue
-		}
-		if stream == nil {
-			response, err := s.cfg.Barrier(ctx, repair.BarrierRequest{}) // does not wait
-			if stream = &response; err != nil || !stream.Streaming {
-				return job{}
-			}
-		}
-		if !stream.IsSnapshotting(j.output) {
-			best, bestDue = j, p.due[j.trigger]
-		}
-	}
-	return best
 }

@@ -98,12 +98,13 @@ func (t *tools) newOptions(r *run, session Session) verify.Options {
 		Identity: fmt.Sprint(r.cfg.Identity, t.config.Format.LegacyKeys, r.before.Time.UnixMicro()),
 		Config:   &t.config, Daemon: r, Topics: t.topics, WorkDir: r.cfg.Node.workDir(r.trigger.isBackground()), Throttle: r.cfg.Throttle, Timeout: requestTimeout,
 		Unattended: &verify.Unattended{
-			Output: r.output, All: r.before.coversAll(), Cache: &t.outputs, Quota: &r.cfg.Node.quota, Pace: t.pacer.wait, ProducerID: session.ProducerID,
+			Output: r.output, All: r.before.coversAll(), Cache: &t.outputs, Quota: &r.cfg.Node.quota, Pace: t.pacer.wait, Yield: r.yield, ProducerID: session.ProducerID,
 			Marks: func() []mark.Mark { return r.cfg.Marks.MarksOf(r.output) }, Guards: r.guards,
 		},
 		Progress: func(p verify.Progress) {
 			followThrottle()
 			r.showProgress(p)
+			r.cfg.Node.queue.noteProgress(r.ticket, p)
 		},
 	}
 	if r.repairs {

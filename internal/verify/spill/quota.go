@@ -25,7 +25,12 @@ func EstimateBytes(rows, records int64) int64 { return entryBytes * (rows + reco
 func Megabytes(bytes int64) int64 { return (bytes + 1e6 - 1) / 1e6 }
 
 // SpaceError means that files do not fit a [Quota], or its volume.
-type SpaceError struct{ text string }
+type SpaceError struct {
+	// Crowded means that [Share.Claim] has refused a size that would fit without the other jobs.
+	Crowded bool
+
+	text string
+}
 
 func (e *SpaceError) Error() string { return e.text }
 
@@ -96,7 +101,7 @@ func (s *Share) Claim(estimate int64) error {
 		needed = max(needed, o.needed)
 	}
 	if needed >= checkBytes {
-		if err := s.checkFit(needed); err != nil {
+		if err := s.checkFit(needed, true); err != nil {
 			return err
 		}
 	}
@@ -117,7 +122,7 @@ func (s *Share) reserve(n int64) error {
 	if needed <= s.claimed { // another job may exceed its share until its next check
 		return s.checkVolume(needed, n)
 	}
-	err := s.checkFit(needed)
+	err := s.checkFit(needed, false)
 	if err != nil {
 		q.overflows[s.job.Name] = overflow{s.job.Version, s.estimate, needed}
 	}
@@ -125,7 +130,7 @@ func (s *Share) reserve(n int64) error {
 }
 
 // checkFit returns an error unless the share can grow to a size. The caller holds the quota's mutex.
-func (s *Share) checkFit(needed int64) error {
+func (s *Share) checkFit(needed int64, isClaim bool) error {
 	q, own := s.quota, measureFiles(s.job.Dir)
 	others := measureFiles(q.Dir) - own
 	for other := range q.shares {
@@ -136,9 +141,9 @@ func (s *Share) checkFit(needed int64) error {
 	const fix = "increase verify.megabytes in cdcd.yaml"
 	switch {
 	case needed > q.MaxBytes:
-		return &SpaceError{fmt.Sprintf("its files need at least %d MB, but the limit is %d MB; %s", Megabytes(needed), q.MaxBytes/1e6, fix)}
+		return &SpaceError{text: fmt.Sprintf("its files need at least %d MB, but the limit is %d MB; %s", Megabytes(needed), q.MaxBytes/1e6, fix)}
 	case needed+others > q.MaxBytes:
-		return &SpaceError{fmt.Sprintf("its files need at least %d MB, but other verifications use %d of %d MB; wait for them, or %s", Megabytes(needed), Megabytes(others), q.MaxBytes/1e6, fix)}
+		return &SpaceError{Crowded: isClaim, text: fmt.Sprintf("its files need at least %d MB, but other verifications use %d of %d MB; wait for them, or %s", Megabytes(needed), Megabytes(others), q.MaxBytes/1e6, fix)}
 	}
 	return s.checkVolume(needed, needed-own-s.unnamed.Load())
 }
@@ -150,7 +155,7 @@ func (s *Share) checkVolume(needed, unwritten int64) error {
 		return err
 	}
 	if float64(volume.Bavail)*float64(volume.Bsize)-float64(max(0, unwritten)) < MinFreeBytes {
-		return &SpaceError{fmt.Sprintf("its files need at least %d MB, so less than %.0f MB would be free; enlarge the volume, or set verify.directory in cdcd.yaml", Megabytes(needed), MinFreeBytes/1e6)}
+		return &SpaceError{text: fmt.Sprintf("its files need at least %d MB, so less than %.0f MB would be free; enlarge the volume, or set verify.directory in cdcd.yaml", Megabytes(needed), MinFreeBytes/1e6)}
 	}
 	return nil
 }
