@@ -78,11 +78,8 @@ func (f Finder) find(ctx context.Context, name, file string) (appliedConnector, 
 
 // resolve decrypts and parses a configuration.
 func (f Finder) resolve(name string, a appliedConnector, needsDatabase bool) (_ config.Config, _ kafka.Target, err error) {
-	if a.Config == nil {
-		key, keyErr := secretKey(f.Config, nil) // needed only if the configuration contains secrets
-		if a.Config, err = openConfig(key, name, a.Stored.Config); err != nil {
-			return config.Config{}, kafka.Target{}, cmp.Or(keyErr, err)
-		}
+	if a.Config, err = f.openProperties(name, a); err != nil {
+		return config.Config{}, kafka.Target{}, err
 	}
 	if !needsDatabase {
 		delete(a.Config, "database.password") // its reference may not resolve in the operator's shell
@@ -98,6 +95,19 @@ func (f Finder) resolve(name string, a appliedConnector, needsDatabase bool) (_ 
 		return s.connectors[0], kafka.Target{}, nil
 	}
 	return s.connectors[0], s.connectors[0].KafkaTarget(s.Kafka, f.Config.Cluster.Name, nil), nil
+}
+
+// openProperties returns a connector's decrypted properties.
+func (f Finder) openProperties(name string, a appliedConnector) (map[string]string, error) {
+	if a.Config != nil {
+		return a.Config, nil
+	}
+	key, keyErr := secretKey(f.Config, nil) // needed only if the configuration contains secrets
+	props, err := openConfig(key, name, a.Stored.Config)
+	if err != nil {
+		return nil, cmp.Or(keyErr, err)
+	}
+	return props, nil
 }
 
 // FetchPosition calls [Finder.FetchPosition] with the cdcd.yaml at path.

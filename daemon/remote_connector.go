@@ -9,6 +9,7 @@ import (
 
 	"cdcd/cluster"
 	"cdcd/connector/config"
+	"cdcd/connector/property"
 	"cdcd/event"
 	"cdcd/internal/health/status"
 	"cdcd/internal/verify"
@@ -23,7 +24,7 @@ import (
 type RemoteConnector struct {
 	Config config.Config // with resolved secrets, and the key encoding in use
 	Kafka  kafka.Config  // zero for another sink
-	// Identity is a hash that changes with the configuration and the version of cdcd.
+	// Identity is a hash that changes with the properties that can affect a verification's scan.
 	Identity string
 
 	admin  connectorAdmin
@@ -78,6 +79,10 @@ func (f Finder) FetchConnector(ctx context.Context, client *cluster.Client, name
 	if err != nil {
 		return nil, err
 	}
+	if a.Config, err = f.openProperties(name, a); err != nil {
+		return nil, err
+	}
+	identity := verify.IdentifyConfig(property.Key{}, a.Config, f.Config.ConnectorWorker().Properties) // the command adds the work key
 	parsed, target, err := f.resolve(name, a, true)
 	if err == nil {
 		err = f.checkSystems(ctx, parsed, target, kafkaSystem, databaseSystem, storeSystem)
@@ -92,7 +97,7 @@ func (f Finder) FetchConnector(ctx context.Context, client *cluster.Client, name
 		}
 	}
 	c.Config, c.Kafka, c.sealed = parsed, target.Config, stored.Config
-	c.Identity = fmt.Sprint(identifyConfig(stored.Config, f.Config.ConnectorWorker()), parsed.Format.LegacyKeys)
+	c.Identity = fmt.Sprint(identity, parsed.Format.LegacyKeys)
 	return c, nil
 }
 

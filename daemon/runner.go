@@ -17,6 +17,7 @@ import (
 	"cdcd/connector/property"
 	"cdcd/connector/signal"
 	"cdcd/internal/health/overview"
+	"cdcd/internal/verify"
 	"cdcd/internal/verify/auto"
 	"cdcd/offsets"
 )
@@ -119,9 +120,10 @@ func (r *runner) newConnector(j connector.Job, props property.Map) (*connector.C
 		cfg, _, err := r.worker.ParseConfig(j.Name, props)
 		return cfg, err
 	}
+	host := auto.Host{Node: r.verifier, Identity: identifyConfig(j.Config, r.worker), ScanIdentity: verify.IdentifyConfig(r.key, props, r.worker.Properties)}
 	return connector.New(cfg, connector.Deps{
 		OnWait: func(ctx context.Context, waiting bool) { r.starter.setWaiting(ctx, j, waiting) },
-		Reread: reread, Key: r.key, DataDir: r.worker.DataDir, Verifier: auto.Host{Node: r.verifier, Identity: identifyConfig(j.Config, r.worker)},
+		Reread: reread, Key: r.key, DataDir: r.worker.DataDir, Verifier: host,
 		Store: raftStore{r.node.Store(j.Name, offsets.Generation(j.Generation)), &r.tables}, OpenSink: r.sinks, OpenTopic: r.topics, Metrics: r.metrics.forConnector(cfg), SpillDir: r.dataDir, Turns: r.limiter,
 		Logger: r.log.With(zap.String("connector", j.Name), zap.Uint64("generation", j.Generation)),
 	}), nil

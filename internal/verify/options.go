@@ -16,8 +16,7 @@ import (
 type Options struct {
 	// Config is the connector's configuration, with the Format that it currently uses.
 	Config *config.Config
-	// Identity must change with the connector's properties and with the version of cdcd. A run
-	// resumes only if it is unchanged.
+	// Identity includes the result of [IdentifyConfig]. A run resumes only if it is unchanged.
 	Identity string
 	Daemon   Daemon
 	Topics   *topic.Client

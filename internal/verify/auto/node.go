@@ -33,8 +33,11 @@ type Node struct {
 // Host connects a connector to its node.
 type Host struct {
 	Node *Node // nil disables verifications
-	// Identity must change with the connector's properties and with the version of cdcd.
+	// Identity must change with the connector's properties and with the version of cdcd. A change retries the
+	// marks that a run could not clear.
 	Identity string
+	// ScanIdentity is the result of [verify.IdentifyConfig]. A change discards the checkpoints.
+	ScanIdentity string
 }
 
 // NewNode returns a node without runs.

@@ -95,7 +95,7 @@ func (t *tools) newOptions(r *run, session Session) verify.Options {
 	followThrottle()
 	options := verify.Options{
 		// A verification that has finished since a checkpoint makes it obsolete.
-		Identity: fmt.Sprint(r.cfg.Identity, t.config.Format.LegacyKeys, r.before.Time.UnixMicro()),
+		Identity: fmt.Sprint(r.cfg.ScanIdentity, t.config.Format.LegacyKeys, r.before.Time.UnixMicro()),
 		Config:   &t.config, Daemon: r, Topics: t.topics, WorkDir: r.cfg.Node.workDir(r.trigger.isBackground()), Throttle: r.cfg.Throttle, Timeout: requestTimeout,
 		Unattended: &verify.Unattended{
 			Output: r.output, All: r.before.coversAll(), Cache: &t.outputs, Quota: &r.cfg.Node.quota, Pace: t.pacer.wait, Yield: r.yield, ProducerID: session.ProducerID,

@@ -32,6 +32,11 @@ const (
 	Revealing              // a delete or a tombstone for which [Comparer.FindHidden] has a result
 )
 
+// DigestVersion identifies the digests in work files. Raise it if any row or record gets another [Digest] or
+// [Slot], also because the connector converts a value differently. A resumed scan would otherwise accept
+// records that are now wrong.
+const DigestVersion = 1
+
 // Digest summarizes a record. Its hashes are the same in every process.
 type Digest struct {
 	Key      [16]byte // the hash of the decoded key

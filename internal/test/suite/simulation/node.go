@@ -19,6 +19,7 @@ import (
 	"cdcd/internal/base/dial"
 	"cdcd/internal/server/monitor"
 	"cdcd/internal/test/env/simnet"
+	"cdcd/internal/verify"
 	"cdcd/internal/verify/auto"
 	"cdcd/internal/verify/repair"
 	"cdcd/offsets"
@@ -87,7 +88,7 @@ func (n *node) buildConnector(ctx context.Context, j connector.Job) (*connector.
 		OpenSink: func(ctx context.Context, cfg config.Config, h target.Hooks) (connector.Sink, error) {
 			return kafkaTarget(cfg, n.host, n.log).Open(ctx, h)
 		},
-		Verifier: auto.Host{Node: n.verifier, Identity: fmt.Sprintf("%x", sha256.Sum256(j.Config))},
+		Verifier: auto.Host{Node: n.verifier, Identity: fmt.Sprintf("%x", sha256.Sum256(j.Config)), ScanIdentity: verify.IdentifyConfig(n.cluster.key, s.properties(), nil)},
 		Reread:   func() (config.Config, error) { return cfg, nil },
 		Logger:   n.log, Key: n.cluster.key, Workers: 2, SpillDir: n.cluster.worker.DataDir,
 	}), nil
