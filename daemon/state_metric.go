@@ -20,7 +20,7 @@ type stateMetric struct {
 	view                                   func() cluster.View
 	desc, fromArchive, repairs, unverified *prometheus.Desc
 
-	overdue, interval, verifying, failing, waiting, autoRepair *prometheus.Desc
+	overdue, interval, verifying, failing, waiting, autoRepair, markAge *prometheus.Desc
 }
 
 func newStateMetric(ctx context.Context, node *cluster.Node) stateMetric {
@@ -37,13 +37,14 @@ func newStateMetric(ctx context.Context, node *cluster.Node) stateMetric {
 		verifying:  prometheus.NewDesc("cdcd_verification_running", "1 while the connector verifies or repairs a topic.", []string{"connector"}, nil),
 		failing:    prometheus.NewDesc("cdcd_verifications_failing", "Topics whose last verification attempt failed.", []string{"connector"}, nil),
 		waiting:    prometheus.NewDesc("cdcd_repairs_waiting", "Topics whose repair waits for approval.", []string{"connector"}, nil),
-		autoRepair: prometheus.NewDesc("cdcd_auto_repair_active", "1 while automatic repair is expected to clear every mark: none waits, fails, was kept by its last run, or has been due for five minutes. It suppresses the alert CdcdRepairNeeded, unless most runs leave differences.", []string{"connector"}, nil),
+		autoRepair: prometheus.NewDesc("cdcd_auto_repair_active", "1 while automatic repair is expected to clear every mark: none waits, fails, was kept by its last run, or has been due for five minutes. It suppresses the alert CdcdRepairNeeded, unless most runs leave differences or a mark is three hours old.", []string{"connector"}, nil),
+		markAge:    prometheus.NewDesc("cdcd_mark_age_seconds", "Longest time for which a topic has been marked without interruption. 0 without a mark or automatic repair.", []string{"connector"}, nil),
 	}
 }
 
 // Describe implements [prometheus.Collector].
 func (m stateMetric) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{m.desc, m.fromArchive, m.repairs, m.unverified, m.overdue, m.interval, m.verifying, m.failing, m.waiting, m.autoRepair} {
+	for _, d := range []*prometheus.Desc{m.desc, m.fromArchive, m.repairs, m.unverified, m.overdue, m.interval, m.verifying, m.failing, m.waiting, m.autoRepair, m.markAge} {
 		to <- d
 	}
 }
@@ -90,6 +91,7 @@ func (m stateMetric) collectVerifications(to chan<- prometheus.Metric, name stri
 		gauge(m.overdue, s.OverdueSeconds)
 		gauge(m.interval, s.IntervalSeconds)
 	}
+	gauge(m.markAge, s.MarkedSeconds)
 	gauge(m.verifying, map[bool]float64{true: 1}[s.Running != nil])
 	gauge(m.failing, float64(s.Failing))
 	gauge(m.waiting, float64(s.Waiting))

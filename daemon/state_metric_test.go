@@ -28,7 +28,7 @@ func TestStateMetric_Verifications(t *testing.T) {
 		var got []string
 		for _, f := range families {
 			value := f.GetMetric()[0].GetGauge().GetValue()
-			if len(f.GetMetric()) == 1 && (value != 0 || strings.HasSuffix(f.GetName(), "_seconds")) {
+			if len(f.GetMetric()) == 1 && (value != 0 || (strings.HasSuffix(f.GetName(), "_seconds") && f.GetName() != "cdcd_mark_age_seconds")) {
 				got = append(got, fmt.Sprint(strings.TrimPrefix(f.GetName(), "cdcd_"), "=", value))
 			}
 		}
@@ -41,5 +41,6 @@ func TestStateMetric_Verifications(t *testing.T) {
 	check(&summary{IntervalSeconds: 60, OverdueSeconds: 5}, "verification_interval_seconds=60 verification_overdue_seconds=5")
 	check(&summary{AutoRepair: true, Queued: 1}, "")
 	check(&summary{Repairing: true, Running: running}, "auto_repair_active=1 verification_running=1")
+	check(&summary{Repairing: true, MarkedSeconds: 7}, "auto_repair_active=1 mark_age_seconds=7")
 	check(&summary{Waiting: 2, Failing: 3}, "repairs_waiting=2 verifications_failing=3")
 }

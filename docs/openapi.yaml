@@ -527,6 +527,7 @@ components:
         autoRepair: {type: boolean}
         intervalSeconds: {type: number}
         overdueSeconds: {type: number, description: The longest time for which a scheduled verification has been due}
+        markedSeconds: {type: number, description: The longest time for which a topic has been marked despite automatic repair}
         last: {type: string, format: date-time}
         running:
           type: object

@@ -41,6 +41,7 @@ tests:
       - {series: 'cdcd_unlogged_changes_total{job="eu", instance="n1", connector="shop"}', values: 0x40}
       - {series: 'cdcd_repairs_needed{job="eu", instance="n1", connector="shop", reason="values"}', values: 0x40}
       - {series: 'cdcd_auto_repair_active{job="eu", instance="n1", connector="shop"}', values: 0x40}
+      - {series: 'cdcd_mark_age_seconds{job="eu", instance="n1", connector="shop"}', values: 0x40}
       - {series: 'cdcd_verifications_total{job="eu", instance="n1", connector="shop", outcome="equal"}', values: 0x40}
       - {series: 'cdcd_repairs_waiting{job="eu", instance="n1", connector="shop"}', values: 0x40}
       - {series: 'cdcd_verification_overdue_seconds{job="eu", instance="n1", connector="shop"}', values: 3000x40}
@@ -240,6 +241,22 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="CdcdRepairNeeded", job="eu", connector="shop", severity="warning", alertstate="firing"}', value: 1}
           - {labels: 'ALERTS{alertname="CdcdRepairWaiting", job="eu", connector="shop", severity="warning", alertstate="firing"}', value: 1}
+
+  - name: a mark is three hours old while its repair runs
+    interval: 1m
+    input_series:
+      - {series: 'cdcd_repairs_needed{job="eu", instance="n1", connector="shop", reason="values"}', values: 1x200}
+      - {series: 'cdcd_auto_repair_active{job="eu", instance="n1", connector="shop"}', values: 1x200}
+      - {series: 'cdcd_mark_age_seconds{job="eu", instance="n1", connector="shop"}', values: 0+60x200}
+      - {series: 'cdcd_repairs_needed{job="eu", instance="n1", connector="crm", reason="cascade"}', values: 1x200}
+      - {series: 'cdcd_auto_repair_active{job="eu", instance="n1", connector="crm"}', values: 1x200}
+      - {series: 'cdcd_mark_age_seconds{job="eu", instance="n1", connector="crm"}', values: 1x200}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 184m, exp_samples: []}
+      - expr: *firing
+        eval_time: 185m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="CdcdRepairNeeded", job="eu", connector="shop", severity="warning", alertstate="firing"}', value: 1}
 
   - name: the runs for a recurring cause repair nothing
     interval: 1m

@@ -28,6 +28,8 @@ type VerificationSummary struct {
 
 	// Repairing means that the connector has marks, and that automatic repair is expected to clear each one.
 	Repairing bool `json:"repairing,omitempty"`
+	// MarkedSeconds is the longest time for which an output has been marked without interruption. It needs AutoRepair.
+	MarkedSeconds float64 `json:"markedSeconds,omitempty"`
 
 	Running *VerificationProgress `json:"running,omitempty"`
 	// These fields count the outputs with Verification.Queued, Wait and Error.

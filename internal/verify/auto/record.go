@@ -49,6 +49,8 @@ type record struct {
 	Checked time.Time `json:"checked,omitzero"`
 	// All is the [decide.Request.All] of the repair that waits or is approved.
 	All bool `json:"all,omitempty"`
+	// Marked is the time since which the output has had a mark; see trackAge. It needs level 5.
+	Marked time.Time `json:"marked,omitzero"`
 	// Gone is the time since which the connector lacks the output.
 	Gone time.Time `json:"gone,omitzero"`
 }

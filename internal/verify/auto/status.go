@@ -50,6 +50,9 @@ func (s *Scheduler) Summary() *status.VerificationSummary {
 		if !v.scheduled.IsZero() {
 			summary.OverdueSeconds = max(0, time.Since(v.scheduled).Seconds())
 		}
+		if !v.markedSince.IsZero() {
+			summary.MarkedSeconds = max(0, time.Since(v.markedSince).Seconds())
+		}
 		summary.Repairing = s.attached.Load() != nil && !v.repairs.IsZero() && !v.needsOperator && (running != nil || time.Since(v.repairs) < maxIdle)
 	}
 	summary.Last = latest(summary.Last, note.LastVerified.Get(s.cfg.Marks))
@@ -79,7 +82,7 @@ func (s *Scheduler) List() (list status.VerificationList, ok bool) {
 	list.VerificationSummary = summarize(s.cfg.Connector, list.Outputs)
 	if live := s.Summary(); live != nil {
 		list.AutoRepair, list.Repairing, list.Running, list.Last = live.AutoRepair, live.Repairing, live.Running, latest(list.Last, live.Last)
-		list.IntervalSeconds, list.OverdueSeconds = live.IntervalSeconds, live.OverdueSeconds
+		list.IntervalSeconds, list.OverdueSeconds, list.MarkedSeconds = live.IntervalSeconds, live.OverdueSeconds, live.MarkedSeconds
 	}
 	return list, true
 }

@@ -17,6 +17,7 @@ type survey struct {
 	summary status.VerificationSummary // without the fields that depend on the time
 	// scheduled and repairs are the earliest times in the schedule and for a mark, or zero.
 	scheduled, repairs time.Time
+	markedSince        time.Time // the earliest of the outputs, or zero
 	// needsOperator means that no run will clear some mark.
 	needsOperator bool
 	// needsPolling means that a request is due later, or that a wait may end with its marks.
@@ -28,6 +29,7 @@ type outputPlan struct {
 
 	status        status.Verification
 	needsOperator bool
+	markedSince   time.Time // see trackAge
 }
 
 // surveyCost limits the share of time that the surveys of thousands of outputs take.
@@ -98,7 +100,7 @@ func (v *survey) willRun(o mark.Output) bool {
 }
 
 func (s *surveyor) planOutput(at *situation) outputPlan {
-	p := outputPlan{at.makePlan(s.cfg.Policy, s.cfg.Identity), at.describe(), at.needsOperator(s.cfg.Identity)}
+	p := outputPlan{at.makePlan(s.cfg.Policy, s.cfg.Identity), at.describe(), at.needsOperator(s.cfg.Identity), s.trackAge(at, time.Now())}
 	p.status.Queued, p.status.Next = p.status.Queued || p.isQueued(), p.next().UTC()
 	return p
 }
@@ -108,6 +110,7 @@ func (s *surveyor) publish(plans []outputPlan) {
 	for i, p := range plans {
 		outputs[i], v.needsOperator = p.status, v.needsOperator || p.needsOperator
 		v.scheduled, v.repairs = earliest(v.scheduled, p.due[bySchedule]), earliest(v.repairs, p.due[byMark])
+		v.markedSince = earliest(v.markedSince, p.markedSince)
 	}
 	v.summary = summarize(s.cfg.Connector, outputs)
 	v.needsPolling = v.summary.Queued+v.summary.Waiting > 0

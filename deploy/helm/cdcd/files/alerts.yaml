@@ -132,11 +132,12 @@ groups:
 
       # Every node reports the same number. The delay omits a mark that a short snapshot clears.
       # A recurring cause keeps its mark although automatic repair keeps up. It also keeps a
-      # refused repair queued, which the outcomes reveal.
+      # refused repair queued, which the outcomes reveal. No repair excuses a mark for over three hours.
       - alert: CdcdRepairNeeded
         expr: |
           max by (job, connector) (cdcd_repairs_needed) > 0 unless on (job, connector) (
-            cdcd_auto_repair_active == 1 unless on (job, connector)
+            cdcd_auto_repair_active == 1 unless on (job, connector) cdcd_mark_age_seconds >= 3 * 3600
+            unless on (job, connector)
               sum by (job, connector) (increase(cdcd_verifications_total{outcome=~"different|unknown"}[3h]))
               > sum by (job, connector) (increase(cdcd_verifications_total{outcome=~"equal|repaired"}[3h])) + 2
           )
