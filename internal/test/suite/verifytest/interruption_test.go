@@ -23,6 +23,8 @@ func TestInterruption_ResumesAfterKill(t *testing.T) {
 	f := newFixture(t, setup{})
 	f.createItems(5000)
 	name := f.addConnector("a", nil)
+	props := f.properties(name, nil)
+	f.Connector(name, props)
 	f.start()
 	findings := f.damageItems()
 
@@ -39,7 +41,9 @@ func TestInterruption_ResumesAfterKill(t *testing.T) {
 		}
 	}
 
-	f.Kill() // the key of the files must survive a restart
+	f.Kill() // the key of the files must survive a restart, and an edit of the throttle
+	props[rowLimitProperty] = "100000"
+	f.Connector(name, props)
 	f.Start()
 	f.awaitStreaming(name)
 	f.exec("UPDATE items SET n = 1 WHERE id > 2", "UPDATE items SET id = 6000 WHERE id = 4999")
