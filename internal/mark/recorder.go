@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
 
 	"cdcd/internal/mark/note"
 	"cdcd/internal/problem/frozen"
@@ -44,15 +45,16 @@ type Recorder struct {
 	// storage.mu guards these fields.
 	tables   map[schema.ID]*schema.Table // nil between sessions; a dropped table has a nil value
 	repeated map[Key]bool                // the marks that had a cause since the last checkpoint
-	reads    map[schema.ID]int           // see CountRead
-	uses     map[string]*topicUse        // by topic; nil after a change of the tables
+	claims   map[Key]claims
+	reads    map[schema.ID]int    // see CountRead
+	uses     map[string]*topicUse // by topic; nil after a change of the tables
 
 	omitsSources bool // see SetOmitsSources
 }
 
 // NewRecorder returns a recorder without marks.
 func NewRecorder(cfg Config) *Recorder {
-	return &Recorder{storage: newStorage(cfg.Store), cfg: cfg, repeated: map[Key]bool{}, reads: map[schema.ID]int{}}
+	return &Recorder{storage: newStorage(cfg.Store), cfg: cfg, repeated: map[Key]bool{}, claims: map[Key]claims{}, reads: map[schema.ID]int{}}
 }
 
 // HasLevel5 reports whether the cluster can store the fields and notes of level 5.
@@ -72,6 +74,12 @@ func (r *Recorder) Add(c Cause, text string) {
 	if c.Position == "" {
 		c.Position = r.cfg.Position()
 	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.add(c, text, zap.InfoLevel)
+}
+
+func (r *Recorder) add(c Cause, text string, level zapcore.Level) {
 	m := Mark{
 		Key: Key{Reason: c.Reason}, Cause: Clip(text), Position: Clip(c.Position), Time: time.Now().UTC(),
 		KeyChanged: c.KeyChanged || c.Rekeys, Truncated: c.Truncates, OnlyRemoves: c.OnlyRemoves, Altered: c.Alters,
@@ -79,8 +87,6 @@ func (r *Recorder) Add(c Cause, text string) {
 	if c.Rekeys {
 		m.Obstacle = NeedsRebuild("the record keys have changed", false)
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
 	var marked []Output
 	for _, id := range c.Tables {
 		for _, m.Output = range r.Outputs(id, c.Reason) {
@@ -97,7 +103,7 @@ func (r *Recorder) Add(c Cause, text string) {
 	for i := 0; c.Omits && i < len(marked); i++ {
 		setGuard(r.locked(), note.Omitted, r.set.marks[Key{marked[i], c.Reason}])
 	}
-	r.logMarked(m, marked)
+	r.logMarkedAt(level, m, marked)
 }
 
 // Put adds marks unchanged, such as those of a new position. A mark of all outputs is divided at the
@@ -150,15 +156,23 @@ func (r *Recorder) Repeat(c Cause, text string, position func() string) {
 		return
 	}
 	r.mu.Lock()
-	due := slices.ContainsFunc(c.Outputs, func(o Output) bool {
-		m, pending := r.puts[Key{o, c.Reason}]
-		return !pending || !r.repeated[m.Key] || m.Snapshot != "" || (m.OnlyRemoves && !c.OnlyRemoves)
-	})
+	due := r.isDue(c)
+	if !due {
+		r.unclaim(c)
+	}
 	r.mu.Unlock()
 	c.Recurs = true
 	if due {
 		r.Add(c.At(position()), text)
 	}
+}
+
+// isDue reports whether a repetition of c changes a mark. The caller holds r.mu.
+func (r *Recorder) isDue(c Cause) bool {
+	return slices.ContainsFunc(c.Outputs, func(o Output) bool {
+		m, pending := r.puts[Key{o, c.Reason}]
+		return !pending || !r.repeated[m.Key] || m.Snapshot != "" || (m.OnlyRemoves && !c.OnlyRemoves)
+	})
 }
 
 // mark records a cause. It appends the output to marked, unless the cause is a repetition.
@@ -205,7 +219,9 @@ func (r *Recorder) markTables(marked []Output, m Mark, ids []schema.ID) []Output
 // maxLogged limits the outputs in a log message.
 const maxLogged = 20
 
-func (r *Recorder) logMarked(m Mark, outputs []Output) {
+func (r *Recorder) logMarked(m Mark, outputs []Output) { r.logMarkedAt(zap.InfoLevel, m, outputs) }
+
+func (r *Recorder) logMarkedAt(level zapcore.Level, m Mark, outputs []Output) {
 	if len(outputs) == 0 {
 		return
 	}
@@ -216,7 +232,7 @@ func (r *Recorder) logMarked(m Mark, outputs []Output) {
 	if m.Reason == Unverified && !r.HasLevel5() {
 		fix = zap.String("fix", "run cdcd verify; cdcd does not store this state until the cluster is finalized")
 	}
-	r.cfg.Logger.Info(text, zap.String("reason", string(m.Reason)), zap.Int("count", len(outputs)),
+	r.cfg.Logger.Log(level, text, zap.String("reason", string(m.Reason)), zap.Int("count", len(outputs)),
 		zap.Stringers("outputs", outputs[:min(len(outputs), maxLogged)]), zap.String("cause", m.Cause), zap.String("position", m.Position), fix)
 }
 
@@ -298,6 +314,9 @@ func (r *Recorder) Clear(ctx context.Context, selected Selector, by string) (cle
 		r.setEntry(name, value)
 	}
 	r.clear(by, cleared)
+	if by != Dismissal { // which must set the guards of every cause that it ends
+		r.endUnclaimed(selected)
+	}
 	for _, key := range cleared { // a dismissal may have set a guard
 		r.refreshDeletes(key.Output)
 	}
