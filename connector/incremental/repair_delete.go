@@ -27,6 +27,9 @@ func (j *repairJob) newDeletes(k repair.Key, meta event.Meta) (deletes []*event.
 	if len(k.Before) > 0 {
 		add(k.Before)
 	}
+	if k.FollowsBefore { // a placeholder could select another partition
+		return deletes[:1]
+	}
 	add(nil)
 	return deletes
 }

@@ -109,6 +109,9 @@ type Batch struct {
 	// SizeLimit, if not nil, turns changes that are too large into dead letters. It requires
 	// [Config.DeadLetterTopic].
 	SizeLimit *SizeLimit
+	// OnDeadLetter, if not nil, receives the index of each dead letter, and the images of its change.
+	// Either may be nil. They are valid only during the call.
+	OnDeadLetter func(record int, before, after []event.Value)
 
 	late    []lateRecord
 	scratch scratch

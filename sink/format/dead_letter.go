@@ -243,6 +243,9 @@ func (w *writer) writeDeadLetter(reason error, counted bool) error {
 	if w.Images[shape.After] == nil {
 		w.Records[len(w.Records)-1].flags = flagDelete
 	}
+	if w.OnDeadLetter != nil {
+		w.OnDeadLetter(len(w.Records)-1, w.Images[shape.Before], w.Images[shape.After])
+	}
 	return nil
 }
 

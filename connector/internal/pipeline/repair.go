@@ -143,6 +143,7 @@ func (p *pipeline) selectRepairRecords(ctx context.Context, r *Repair) {
 		if k.err != nil {
 			b.Records = b.Records[:from]
 			k.counter, r.Response.Reason = &r.Response.Failed, cmp.Or(r.Response.Reason, k.err.Error())
+			r.Response.FailedKeys = append(r.Response.FailedKeys, n)
 		}
 		*k.counter++
 	}
@@ -166,7 +167,7 @@ func (r *Repair) encodeKey(b *format.Batch, k RepairKey) (counter *int, err erro
 		return &r.Response.Published, replaceKeys(b, from, k.Record)
 	case len(k.Rows) > 0 && !isForOneContract(k.Rows[0]):
 		return nil, errors.New("the row exists, but the connector's transforms drop its snapshot record")
-	case k.Record == nil, k.Deletes == nil:
+	case k.Deletes == nil:
 		return &r.Response.Absent, nil
 	}
 	switch err := r.appendDelete(b, k.Deletes); {

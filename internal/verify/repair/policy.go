@@ -15,6 +15,7 @@ type Policy struct {
 	MaxWrites  Limit
 	// AllowsExplained exempts the deletes that the stream explains from MaxDeletes.
 	AllowsExplained bool
+	LooksUpCascades bool // cdcd.repair.cascades=lookup
 }
 
 // IsEnabled reports whether the daemon starts verifications by itself.

@@ -49,6 +49,8 @@ type Key struct {
 	Before []event.Value `json:"before,omitempty"`
 	// KeepsRecord prevents the delete. The key then counts as absent. Release 0.3 rejects the field.
 	KeepsRecord bool `json:"keepsRecord,omitempty"`
+	// FollowsBefore replaces Record. Before is then a complete row, and the delete gets its key and partition.
+	FollowsBefore bool `json:"-"`
 }
 
 // Record identifies a key in the topic.
@@ -68,6 +70,8 @@ type Response struct {
 	// Failed counts the keys whose records cannot be written, and Reason explains the first.
 	Failed int    `json:"failed"`
 	Reason string `json:"reason,omitempty"`
+	// FailedKeys holds their indexes.
+	FailedKeys []int `json:"-"`
 	// Unavailable means that Kafka did not respond, so a later request may write the failed keys.
 	Unavailable bool `json:"-"`
 }

@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -63,7 +64,10 @@ func (m *KeyMapper) Map(values []decode.Value) (Key, bool) {
 	tuples := 1
 	for i, value := range values {
 		f := &m.fields[i]
-		found := m.mapField(f, value)
+		var found []event.Value
+		if published, ok := connectValue(value, f.Schema); ok {
+			found = m.mapField(f, published)
+		}
 		if tuples *= len(found); tuples == 0 || tuples > maxKeyTuples {
 			return nil, false
 		}
@@ -74,11 +78,26 @@ func (m *KeyMapper) Map(values []decode.Value) (Key, bool) {
 	return key, len(values) == len(m.fields)
 }
 
-func (m *KeyMapper) mapField(f *KeyField, decoded decode.Value) (found []event.Value) {
-	published, ok := connectValue(decoded, f.Schema)
-	if !ok {
-		return nil
+// IsOneToOne reports whether snapshots and the stream give a row the same record key, and no other
+// values of its key columns have that key.
+func (m *KeyMapper) IsOneToOne(row []event.Value) bool {
+	const uuidBytes = 16
+	for i := range m.fields {
+		f := &m.fields[i]
+		v := &row[f.Column]
+		if m.def.Columns[f.Column].Type == schema.TypeUUID && len(bytes.TrimRight(v.Bytes, "\x00")) < uuidBytes { // the binlog omits those bytes
+			return false
+		}
+		inSnapshot, snapshotErr := f.Sources[0].Value(row, new(shape.Arena))
+		streamed, streamErr := f.Sources[1].Value(row, new(shape.Arena))
+		if snapshotErr != nil || streamErr != nil || !inSnapshot.Equal(&streamed) || len(m.mapField(f, streamed)) != 1 {
+			return false
+		}
 	}
+	return true
+}
+
+func (m *KeyMapper) mapField(f *KeyField, published shape.Value) (found []event.Value) {
 	c := &m.def.Columns[f.Column]
 	g := guessValues(c, f.Schema, &published)
 	if r, ok := f.Sources[0].Reading.(shape.ComputedReading); ok && r.Invert != nil {
