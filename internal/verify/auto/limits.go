@@ -44,8 +44,7 @@ func (r *run) Repair(ctx context.Context, request repair.Request) (response repa
 	} else if errors.Is(err, incremental.ErrUnsettled) {
 		r.unsettled.Store(true)
 	}
-	r.cfg.Metrics.Keys.WithLabelValues(published).Add(float64(response.Published))
-	r.cfg.Metrics.Keys.WithLabelValues(deleted).Add(float64(response.Deleted))
+	r.countKeys(response)
 	return response, err
 }
 

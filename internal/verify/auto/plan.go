@@ -54,7 +54,7 @@ func (t trigger) isBackground() bool { return t != byMark }
 type situation struct {
 	record
 
-	marks []mark.Mark
+	marks []mark.Mark // without those that are being repaired by key
 	noticed
 	known   time.Time // when the output joined the schedule
 	changed time.Time // when the table of a waiting repair last changed, or zero

@@ -46,6 +46,8 @@ type Config struct {
 	History func(context.Context) ([]*schema.Table, error)
 	// LagSeconds may overestimate the lag, as on a delayed replica.
 	LagSeconds func() float64
+	// IsKeyedDelayed reports whether a repair by key needs an operator. It may be nil.
+	IsKeyedDelayed func() bool
 }
 
 // Session holds the dependencies that change with each of the connector's sessions.

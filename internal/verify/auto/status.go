@@ -53,7 +53,9 @@ func (s *Scheduler) Summary() *status.VerificationSummary {
 		if !v.markedSince.IsZero() {
 			summary.MarkedSeconds = max(0, time.Since(v.markedSince).Seconds())
 		}
-		summary.Repairing = s.attached.Load() != nil && !v.repairs.IsZero() && !v.needsOperator && (running != nil || time.Since(v.repairs) < maxIdle)
+		scans := !v.repairs.IsZero() && (running != nil || time.Since(v.repairs) < maxIdle)
+		delayed := s.cfg.IsKeyedDelayed != nil && s.cfg.IsKeyedDelayed()
+		summary.Repairing = s.attached.Load() != nil && !v.needsOperator && !delayed && (scans || s.cfg.Marks.IsAllClaimed())
 	}
 	summary.Last = latest(summary.Last, note.LastVerified.Get(s.cfg.Marks))
 	summary.AutoRepair, summary.IntervalSeconds, summary.Running = s.cfg.Policy.Auto, s.cfg.Policy.Interval.Seconds(), running

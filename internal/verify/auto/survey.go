@@ -57,7 +57,7 @@ func (s *surveyor) refresh(now time.Time) (_ *survey, outdated bool) {
 		return s.last, s.changes != changes
 	}
 	s.noteSharing(now)
-	since, marks := s.readScheduleStart(now), countDamage(s.cfg.Marks.List())
+	since, marks := s.readScheduleStart(now), countDamage(s.cfg.Marks.Unclaimed(s.cfg.Marks.List()))
 	var plans []outputPlan
 	watched := map[schema.ID]bool{}
 	for _, j := range s.cfg.Node.listStarted(s.Scheduler) {
@@ -121,7 +121,7 @@ func (s *surveyor) publish(plans []outputPlan) {
 // observe adds the facts that are not stored to the record of an output.
 func (s *surveyor) observe(o mark.Output, since, now time.Time) situation {
 	r := s.load(o)
-	at := situation{record: r, marks: s.cfg.Marks.MarksOf(o), known: cmp.Or(s.known[o], now)}
+	at := situation{record: r, marks: s.cfg.Marks.Unclaimed(s.cfg.Marks.MarksOf(o)), known: cmp.Or(s.known[o], now)}
 	keepOrStart := func(earlier time.Time) time.Time {
 		if earlier.IsZero() || earlier.Before(r.Time) { // a run has ended since
 			return now
