@@ -73,7 +73,8 @@ type readerConfig struct {
 	tagger      *tagger     // extracts sqlcommenter tags; nil disables them
 	logger      *zap.Logger // nil disables logging
 	marks       *mark.Recorder
-	cascades    Cascades // may be nil
+	cascades    Cascades      // may be nil
+	tracer      cascadeTracer // cascades, or nil
 
 	// lastFile identifies the binlog file that was read last, so that a binlog reset is
 	// detected after a reconnect. It is nil when reading local files.
@@ -89,13 +90,14 @@ type readerConfig struct {
 // the table maps. It uses no goroutine or clock, so the same events always produce the same
 // items.
 type reader struct {
-	cfg       readerConfig
-	stream    Stream
-	replay    *chainReplay // nil unless the stream reads the archive
-	format    *formatDescription
-	header    header // header of the current event
-	allocator txnAllocator
-	rows      *rowsAllocator
+	cfg        readerConfig
+	stream     Stream
+	replay     *chainReplay // nil unless the stream reads the archive
+	format     *formatDescription
+	header     header // header of the current event
+	allocator  txnAllocator
+	rows       *rowsAllocator
+	tracedRows rowsAllocator // separate, because the tracer recycles nothing
 
 	events   [][]byte // raw events received but not handled yet
 	verified bool     // the checksums in r.events are already verified
@@ -473,6 +475,10 @@ func (r *reader) onHeartbeat(h *header) {
 	default:
 		r.fillPosition(&beat.Position)
 	}
+	if r.cfg.tracer != nil && r.replay == nil {
+		r.cfg.tracer.Heartbeat(beat)
+	}
+	r.tracedRows.finishBlock()
 	r.rows.finishBlock() // release the row buffer while idle
 	r.yieldOrBuffer(beat)
 }

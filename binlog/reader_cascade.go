@@ -59,6 +59,9 @@ func (r *reader) markCascade(c *Cascade) {
 		b.cascades = append(b.cascades, c)
 	}
 	for _, cause := range c.Causes() {
+		if r.cfg.tracer != nil {
+			cause = r.cfg.tracer.ClaimTraced(cause, c.Text, r.txn)
+		}
 		r.cfg.marks.Repeat(cause, c.Text, r.txn.ID)
 	}
 }
@@ -66,10 +69,18 @@ func (r *reader) markCascade(c *Cascade) {
 // checkCascades marks the outputs to which a rows event may have cascaded.
 func (r *reader) checkCascades(e *rawRows, flags uint16) {
 	op := rowsEvents[e.header.Type].op
-	if op == event.Create || r.undone || r.txn == nil || flags&noForeignKeyChecks != 0 || (flags&loggedCascades != 0 && r.cfg.flavor == event.MySQL) {
+	if r.undone || r.txn == nil {
 		return
 	}
-	switch p := r.cfg.cascades.Parent(e.binding.id, r.txn); {
+	var p *Parent
+	cascades := op != event.Create && flags&noForeignKeyChecks == 0 && (flags&loggedCascades == 0 || r.cfg.flavor != event.MySQL)
+	if cascades {
+		p = r.cfg.cascades.Parent(e.binding.id, r.txn)
+	}
+	if r.cfg.tracer != nil {
+		r.traceRows(e, op, cascades)
+	}
+	switch {
 	case p == nil:
 	case op == event.Delete:
 		r.markDelete(p)
@@ -105,6 +116,9 @@ func (r *reader) checkStatementCascades(s dbSession, d schema.DDL, tables []sche
 	}
 	for _, id := range tables {
 		p := r.cfg.cascades.Parent(id, r.txn)
+		if r.cfg.tracer != nil {
+			r.cfg.tracer.AddRows(id, nil, false)
+		}
 		if p == nil || r.tempTables.contains(s, id) || !mayCascade.MatchString(d.Statement) {
 			continue
 		}

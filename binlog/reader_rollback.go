@@ -37,6 +37,7 @@ func (r *reader) onRollback() error {
 // emitted, it emits an event.Rollback with the given transaction ID. Otherwise it emits the
 // changes that persist, followed by an event.Commit.
 func (r *reader) rollbackGroup(group string) error {
+	r.traceUndo(true)
 	if r.undoable {
 		r.yield(event.Rollback{Group: group, Position: r.endGroupWithPosition()})
 		return nil
@@ -59,6 +60,7 @@ func (r *reader) rollbackGroup(group string) error {
 // crashed while writing it and rolled it back.
 func (r *reader) abortTruncatedGroup() error {
 	r.xa.abortCurrent()
+	r.traceUndo(true)
 	r.pendingGTID = nil
 	switch {
 	case r.action == actionReread:

@@ -32,6 +32,7 @@ type tableBinding struct {
 	mayLackImages bool
 	warned        bool            // warnEmptyImages has logged the table
 	updates       *updateComparer // nil unless updates of the table cascade
+	traced        *tableBinding   // see bindUncaptured
 }
 
 func (r *reader) onTableMap(body []byte) error {

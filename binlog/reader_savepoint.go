@@ -172,6 +172,7 @@ func (r *reader) onSavepoint(stmt string) {
 
 // onRollbackTo handles ROLLBACK TO name.
 func (r *reader) onRollbackTo(stmt string) error {
+	r.traceUndo(false)
 	if r.xa.current == nil {
 		return r.savepoints.rollbackTo(savepointName(stmt))
 	}

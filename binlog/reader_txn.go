@@ -145,8 +145,10 @@ func (r *reader) commitGroup() error {
 	if r.witness.Errant.IsOpen() {
 		r.witness.Errant.Commit()
 	}
+	txn := r.txn
 	r.endGroup()
 	r.fillPosition(&c.Position)
+	r.traceEnd(txn, &c.Position)
 	r.yield(c)
 	return nil
 }
@@ -179,8 +181,10 @@ func (r *reader) endGroup() {
 
 // endGroupWithPosition ends the current transaction and returns the position after it.
 func (r *reader) endGroupWithPosition() (p event.Position) {
+	txn := r.txn
 	r.endGroup()
 	r.fillPosition(&p)
+	r.traceEnd(txn, &p)
 	return p
 }
 

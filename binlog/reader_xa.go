@@ -62,6 +62,7 @@ func (r *reader) onPrepared(x xid, onePhase bool) error {
 		r.resolveBranch(b, true)
 		return nil
 	}
+	r.tracePrepare(x)
 	if b.cascades != nil {
 		r.xa.cascades[x] = b.cascades
 	}
@@ -102,6 +103,7 @@ func (r *reader) restoreBranch(x xid, b *branch) error {
 	if err := r.catchUp.markFound(b.txn, x); err != nil {
 		return err
 	}
+	r.tracePrepare(x)
 	r.xa.storePrepared(x, b)
 	r.prepared = slices.Clone(r.prepared)
 	for i := range r.prepared {
@@ -138,6 +140,9 @@ func (r *reader) onResolved(x xid, start uint64, commit bool) error {
 	}
 	r.prepared = withoutBranch(r.prepared, x)
 	delete(r.xa.branches, x)
+	if r.cfg.tracer != nil {
+		r.cfg.tracer.ResumeBranch(string(x))
+	}
 	for i := 0; commit && i < len(r.xa.cascades[x]); i++ {
 		r.markCascade(r.xa.cascades[x][i])
 	}
@@ -178,6 +183,9 @@ func (r *reader) resolveBranch(b *branch, commit bool) {
 	group := ""
 	if r.txn != nil {
 		group = r.txn.ID()
+	}
+	if !commit {
+		r.traceUndo(true)
 	}
 	micros := r.txnMicros()
 	last := event.Commit{Position: r.endGroupWithPosition(), Micros: micros}

@@ -214,10 +214,11 @@ func newTailer(cfg Config) *Tailer {
 
 func (t *Tailer) readerConfig() readerConfig {
 	c := &t.cfg
+	tracer, _ := c.Cascades.(cascadeTracer)
 	return readerConfig{
 		flavor: c.Flavor, server: c.Server, instance: c.Instance, tables: c.Tables, capture: c.Capture, sources: c.Sources, queries: c.Queries, exactJSON: c.ExactJSON, parts: c.Parts,
 		undone: c.Undone, skipRows: c.LeaveOut, onUnknownBranch: c.Unknown, xa: t.xa, lookupTable: c.Named, tempTables: t.tempTables, tagger: t.tagger, logger: c.Logger,
-		marks: c.Marks, cascades: c.Cascades,
+		marks: c.Marks, cascades: c.Cascades, tracer: tracer,
 	}
 }
 

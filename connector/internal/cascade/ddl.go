@@ -100,6 +100,7 @@ func (w *Watch) Follow(d schema.DDL, before event.Position, changes []schema.Cha
 			w.altered[id] = true
 		}
 		delete(w.definitions, id)
+		w.reviseTable(id)
 		if _, ok := w.surplus[id]; ok || (t.Table(id) == nil && w.graph[id] != nil) {
 			w.request(id)
 		}

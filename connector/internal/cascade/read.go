@@ -53,6 +53,7 @@ func (w *Watch) request(id schema.ID) {
 		w.invalidate()
 	}
 	w.pending[id] = true
+	w.revise()
 	delete(w.surplus, id)
 	w.notify()
 }

@@ -48,6 +48,7 @@ type Watch struct {
 	definitions map[schema.ID]*schema.Table // the uncaptured ancestors' definitions
 	earlier     map[note.Name]bool          // the previous session's notes of the unread tables
 	chain       func(schema.ID) bool        // see SwitchChain
+	revisions
 	reads
 	backlog
 	replay
@@ -62,8 +63,9 @@ func NewWatch(cfg Config) *Watch {
 		cfg: cfg, wake: make(chan struct{}, 1), keys: advice.CascadingKeys{}, graph: graph{},
 		needed: map[schema.ID]bool{}, created: map[schema.ID]bool{}, unreadable: map[schema.ID]bool{}, definitions: map[schema.ID]*schema.Table{},
 		earlier: note.CascadeKeys.Names(cfg.Marks), parents: map[schema.ID]*binlog.Parent{},
-		reads:   reads{pending: map[schema.ID]bool{}, surplus: advice.CascadingKeys{}},
-		backlog: newBacklog(note.CascadeBacklog.Get(cfg.Marks)),
+		reads:     reads{pending: map[schema.ID]bool{}, surplus: advice.CascadingKeys{}},
+		revisions: revisions{changed: make(chan struct{}, 1), tables: map[schema.ID]uint64{}},
+		backlog:   newBacklog(note.CascadeBacklog.Get(cfg.Marks)),
 	}
 	w.dormant = cfg.Logged && !w.hasStoredBacklog()
 	w.loadHorizon()
@@ -120,6 +122,7 @@ func (w *Watch) setKeys(child schema.ID, keys []schema.ForeignKey) {
 func (w *Watch) invalidate() {
 	clear(w.parents)
 	w.unarchived = nil
+	w.revise()
 }
 
 // addKey replaces a key that differs only in a name that the server generates. It returns true for any other key.

@@ -1,0 +1,359 @@
+package children
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"time"
+
+	"cdcd/binlog"
+	"cdcd/event"
+	"cdcd/internal/base/mysqlpacket"
+	"cdcd/internal/mark"
+	"cdcd/internal/position/errant"
+	"cdcd/internal/problem/stall"
+	"cdcd/internal/verify/keyed"
+	"cdcd/retry"
+	"cdcd/source"
+)
+
+// A view waits for the stream, for the lookups of its predecessor, for its renewal, and for the stream again,
+// before its own lookups. It therefore lasts at most 26 s. If the process freezes, the server ends it 30 s later.
+const (
+	maxLag          = 8 * time.Second // exceeds the server's heartbeat period
+	maxLookupTime   = 4 * time.Second
+	renewalInterval = 2 * time.Second
+
+	sessionLimits = "SET SESSION wait_timeout = 30, net_write_timeout = 30, lock_wait_timeout = 1" +
+		" /*!50708 , max_execution_time = 4000 */ /*M!100101 , max_statement_time = 4 */"
+
+	// minPause separates two views.
+	minPause = 50 * time.Millisecond
+	// gapInterval replaces renewalInterval while the view cannot serve some family.
+	gapInterval = 250 * time.Millisecond
+	// maxRetryDelay limits the wait after a failed connection.
+	maxRetryDelay = 15 * time.Second
+)
+
+// view is an open transaction WITH CONSISTENT SNAPSHOT. It contains every transaction before low, apart from
+// XA branches, and none after high.
+type view struct {
+	*source.Server
+
+	low, high event.Position
+	xaCommits uint64 // the value of Tracer.xaCommits whose branches it contains
+}
+
+// isComparable reports whether [view.contains] can decide about a position.
+func isComparable(p event.Position) bool {
+	if p.Flavor == event.MySQL {
+		return p.GTIDs != nil
+	}
+	return p.File != ""
+}
+
+// contains reports whether the view certainly contains a transaction, and all earlier ones.
+func (v *view) contains(t *txn) bool {
+	if t.xaCommits > v.xaCommits {
+		return false
+	}
+	if v.low.GTIDs == nil {
+		return place{v.low.File, v.low.Offset}.hasReached(t.end)
+	}
+	// MySQL sends a transaction to the stream before queries can see it.
+	streamed, err := binlog.NewCover(errant.Required(t.end, v.high.Server))
+	if err != nil {
+		return false
+	}
+	visible, _ := streamed.PassedBy(v.low) // false after an error
+	return visible
+}
+
+// viewer holds the connections of [Tracer.Run].
+type viewer struct {
+	*Tracer
+
+	current *view          // nil if none is open
+	spare   *source.Server // a connection without a transaction, or nil
+	lagging bool
+	xa      xaWatch
+}
+
+// Run keeps a view open while a captured table has a cascading key, until ctx ends.
+func (t *Tracer) Run(ctx context.Context) {
+	v := &viewer{Tracer: t}
+	defer t.rounds.Close()
+	defer v.close()
+	task := stall.New(ctx, stall.ForeignKeyCheck, "")
+	for failureDelay := time.Duration(0); ; {
+		var renewal <-chan time.Time
+		if !t.HasUnloggedCascades() {
+			v.close()
+			t.rounds.Begin()
+			t.rounds.End()
+			task.Report(nil)
+		} else if interval, err := v.renew(ctx); err != nil {
+			task.Report(fmt.Errorf("cannot open a read view, so cascades need a scan: %w", err))
+			failureDelay = min(max(2*failureDelay, gapInterval), maxRetryDelay)
+			_ = retry.Sleep(ctx, failureDelay) // ctx is checked below
+			renewal = time.After(0)
+		} else {
+			task.Report(nil)
+			failureDelay, renewal = 0, time.After(interval)
+		}
+		if retry.Sleep(ctx, minPause) != nil {
+			return
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-t.wake:
+		case <-t.Changed():
+		case <-renewal:
+		}
+	}
+}
+
+// renew opens a view, and resolves the earlier cascades in the current one, which it then ends. MariaDB keeps
+// the metadata locks of a view until its end, so no view serves twice. It returns the time until the next call.
+func (v *viewer) renew(ctx context.Context) (interval time.Duration, err error) {
+	v.rounds.Begin()
+	defer v.rounds.End()
+	if v.lagging {
+		if err := v.awaitCatchUp(ctx); err != nil || v.lagging {
+			return 0, err
+		}
+	}
+	v.setRecording(true)
+	next, err := v.open(ctx)
+	var limit *event.Position
+	if err == nil && v.awaitStream(ctx, next.high) {
+		limit = &next.high
+	}
+	v.resolve(ctx, limit)
+	v.current = next
+	if limit == nil {
+		v.close()
+		v.lagging = err == nil
+		return 0, err
+	}
+	if v.trimJournals() {
+		return gapInterval, nil
+	}
+	return renewalInterval, nil
+}
+
+// awaitCatchUp clears v.lagging if the stream reaches the end of the binlog in time.
+func (v *viewer) awaitCatchUp(ctx context.Context) error {
+	var end event.Position
+	err := v.useSpare(ctx, func(ctx context.Context, s *source.Server) (err error) {
+		end, err = v.queryEnd(ctx, s)
+		return err
+	})
+	v.lagging = err != nil || !v.awaitStream(ctx, end)
+	return err
+}
+
+// awaitStream reports whether the stream reaches a position within maxLag.
+func (v *viewer) awaitStream(ctx context.Context, target event.Position) bool {
+	v.mu.Lock()
+	reached := v.progress.await(target)
+	v.mu.Unlock()
+	select {
+	case <-reached:
+		return true
+	case <-time.After(maxLag):
+	case <-ctx.Done():
+	}
+	return false
+}
+
+func (v *viewer) setRecording(on bool) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.recording = on; !on {
+		v.dropJournals(errNoView)
+	}
+}
+
+// trimJournals frees what the current view contains, and reports whether a gap remains.
+func (v *viewer) trimJournals() (hasGap bool) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for _, f := range v.families {
+		if f.journal != nil {
+			f.journal.trim(v.current)
+			hasGap = hasGap || f.journal.hasGap()
+		}
+	}
+	v.measure()
+	return hasGap
+}
+
+// useSpare calls use with v.spare, which it opens if necessary, and closes after an error.
+func (v *viewer) useSpare(ctx context.Context, use func(context.Context, *source.Server) error) (err error) {
+	timeout := maxLag
+	if v.current != nil { // which must not wait for long
+		timeout = renewalInterval
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, source.ErrNoResponse)
+	defer cancel()
+	if v.spare == nil {
+		if v.spare, err = v.cfg.Dial(ctx); err != nil {
+			return err
+		}
+		_, err = v.spare.Query(ctx, sessionLimits)
+	}
+	if err == nil {
+		err = use(ctx, v.spare)
+	}
+	if err != nil {
+		_ = v.spare.Close() // nothing was written
+		v.spare = nil
+	}
+	return err
+}
+
+func (v *viewer) open(ctx context.Context) (*view, error) {
+	v.mu.Lock()
+	xaCommits := v.xaCommits
+	v.mu.Unlock()
+	opened, isMySQL := &view{}, v.cfg.Server.Flavor == event.MySQL
+	err := v.useSpare(ctx, func(ctx context.Context, s *source.Server) (err error) {
+		if opened.xaCommits, err = v.xa.confirm(ctx, s, xaCommits); err != nil {
+			return err
+		}
+		if isMySQL {
+			opened.low.Flavor = event.MySQL
+			if opened.low.GTIDs, err = source.QueryGTIDs(ctx, s, "SELECT @@GLOBAL.gtid_executed"); err != nil {
+				return err
+			}
+		}
+		if _, err := s.Query(ctx, "START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY"); err != nil {
+			return err
+		}
+		if opened.high, err = v.queryEnd(ctx, s); err != nil || isMySQL {
+			return err
+		}
+		opened.low, err = s.SnapshotPosition(ctx)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	opened.Server, v.spare = v.spare, nil
+	return opened, nil
+}
+
+func (v *viewer) queryEnd(ctx context.Context, s *source.Server) (event.Position, error) {
+	info := v.cfg.Server
+	info.Position = event.Position{}
+	err := source.InspectBinlogEnd(ctx, s, &info)
+	if err == nil && info.Position.File == "" {
+		err = errors.New("the server reports no binlog position")
+	}
+	return info.Position, err
+}
+
+// resolve finds the children of the cascades before limit, which is nil for all, and ends the current view.
+func (v *viewer) resolve(ctx context.Context, limit *event.Position) {
+	ctx, cancel := context.WithTimeoutCause(ctx, maxLookupTime, errSlow)
+	defer cancel()
+	batches := v.takeBatches(limit)
+	results := make([]*replay, len(batches))
+	for i, b := range batches {
+		if b.err == nil {
+			results[i] = newReplay(&lookup{view: v.current, flavor: v.cfg.Server.Flavor})
+			b.err = results[i].run(ctx, b.txns)
+		}
+	}
+	if v.current != nil {
+		if err := v.current.Commit(ctx); err == nil && v.spare == nil {
+			v.spare = v.current.Server
+		} else {
+			_ = v.current.Close() // nothing was written
+		}
+		v.current = nil
+	}
+	for i, b := range batches {
+		v.finishBatch(b, results[i])
+	}
+}
+
+func (v *viewer) takeBatches(limit *event.Position) (batches []*batch) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for _, f := range v.families {
+		if f.journal == nil {
+			continue
+		}
+		if b := f.journal.takeBatch(v.current, limit); b != nil {
+			b.family, batches = f, append(batches, b)
+		}
+	}
+	return batches
+}
+
+// finishBatch passes on the claims of a batch. result is nil if the batch had an error from the start.
+func (v *viewer) finishBatch(b *batch, result *replay) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for _, t := range b.txns {
+		t.gap, t.unresolved = t.gap || (t.unresolved && b.err != nil), false
+	}
+	if b.err != nil {
+		v.abandon(b.claims, b.err)
+		return
+	}
+	last := b.txns[len(b.txns)-1]
+	last.bytes, b.journal.bytes = last.bytes+result.keptBytes, b.journal.bytes+result.keptBytes
+	for _, t := range b.family.tables {
+		for o, n := range b.claims {
+			if o.Table == t.ID {
+				v.cfg.Repairs.Add(keyed.List{Mark: mark.Key{Output: o, Reason: mark.Cascade}, Claims: n, Table: t.Table, Changes: result.cascaded[t], Void: &b.family.void})
+			}
+		}
+	}
+}
+
+// close ends the view and the connections.
+func (v *viewer) close() {
+	v.setRecording(false)
+	if v.current != nil {
+		_ = v.current.Quit() // the server rolls the view back
+	}
+	if v.spare != nil {
+		_ = v.spare.Quit()
+	}
+	v.current, v.spare = nil, nil
+}
+
+// xaWatch finds the XA commits that queries can see. The server logs one before it takes effect, and neither
+// gtid_executed nor the position of a view reliably shows that.
+type xaWatch struct {
+	confirmed, awaited uint64          // values of Tracer.xaCommits
+	prepared           map[string]bool // the branches that each XA RECOVER has listed since awaited was set
+}
+
+// confirm returns the highest value of Tracer.xaCommits whose commits are known to have taken effect.
+func (w *xaWatch) confirm(ctx context.Context, s *source.Server, streamed uint64) (uint64, error) {
+	if w.confirmed == streamed {
+		return w.confirmed, nil
+	}
+	rows, err := s.Query(ctx, "XA RECOVER")
+	if err != nil && !mysqlpacket.IsRejection(err) { // snapshots accept an account without the privilege too
+		return 0, err
+	}
+	listed := map[string]bool{}
+	for _, row := range rows {
+		listed[fmt.Sprint(row)] = true
+	}
+	if maps.DeleteFunc(w.prepared, func(xid string, _ bool) bool { return !listed[xid] }); len(w.prepared) == 0 {
+		w.confirmed, w.awaited, w.prepared = w.awaited, streamed, listed
+	}
+	if len(listed) == 0 {
+		w.confirmed = streamed
+	}
+	return w.confirmed, nil
+}
