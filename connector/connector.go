@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"runtime"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
 
 	"cdcd/connector/config"
 	"cdcd/connector/incremental"
+	"cdcd/connector/internal/children"
 	"cdcd/connector/property"
 	"cdcd/connector/signal"
 	"cdcd/internal/base/panics"
@@ -18,6 +20,7 @@ import (
 	"cdcd/internal/problem"
 	"cdcd/internal/problem/stall"
 	"cdcd/internal/verify/auto"
+	"cdcd/internal/verify/keyed"
 	"cdcd/sink/target"
 	"cdcd/source"
 )
@@ -68,6 +71,8 @@ type Connector struct {
 	serverIDs *serverIDs         // shared by the connectors of a Manager; otherwise nil
 
 	verifications *auto.Scheduler
+	keyed         atomic.Pointer[keyed.Queue]     // the session's; may be nil
+	tracer        atomic.Pointer[children.Tracer] // the stream's; may be nil
 }
 
 const defaultQueueBytes = 8 << 20

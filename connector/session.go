@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/google/uuid"
 	"go.uber.org/zap"
@@ -13,6 +14,7 @@ import (
 	"cdcd/connector/incremental"
 	"cdcd/connector/internal/advice"
 	"cdcd/connector/internal/cascade"
+	"cdcd/connector/internal/children"
 	"cdcd/connector/internal/confirm"
 	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/pipeline"
@@ -23,6 +25,7 @@ import (
 	"cdcd/internal/hide/ledger"
 	"cdcd/internal/mark"
 	"cdcd/internal/server/failover"
+	"cdcd/internal/verify/keyed"
 	"cdcd/offsets"
 	"cdcd/schema"
 	"cdcd/sink/format"
@@ -48,6 +51,7 @@ type session struct {
 	advisor   *advice.Advisor
 	selector  *failover.Selector
 	oversized *pipeline.Oversized
+	tracer    *atomic.Pointer[children.Tracer]
 
 	database
 	out        *output
@@ -56,6 +60,7 @@ type session struct {
 	reader     binlogReader
 	labels     confirm.LabelQueue
 	cascades   *cascade.Watch
+	repairs    *keyed.Queue // may be nil
 	added      fallback.AddedTables
 
 	at         *startPoint         // where reading continues; nil until the start is committed
@@ -68,7 +73,7 @@ func (r *runner) newSession(cfg config.Config, p plan.Plan, db database, out *ou
 	s := &session{
 		cfg: cfg, plan: p, deps: r.deps, log: r.log, hasList: r.servers != nil, database: db, out: out, encoder: encoder,
 		memory: &r.memory, status: r.status, inbox: r.connector.inbox, throttle: r.connector.throttle,
-		marks: r.connector.marks, advisor: r.advisor, selector: &r.selector, oversized: &r.oversized,
+		marks: r.connector.marks, advisor: r.advisor, selector: &r.selector, oversized: &r.oversized, tracer: &r.connector.tracer,
 	}
 	s.status.start.Store(new(p.Stored))
 	s.advisor.Config = &cfg // not &s.cfg, which would keep the session in memory

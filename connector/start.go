@@ -82,6 +82,7 @@ func (r *runner) runPhases(ctx context.Context, watch *serverWatch) (s *session,
 	defer s.watchCascades(ctx)()
 	defer s.startChecks(ctx)()
 	defer r.connector.startPruning(ctx, s)()
+	defer r.connector.repairByKey(ctx, s)()
 	endVerifications := r.connector.allowVerifications(s)
 	defer func() { endVerifications(ctx.Err() == nil && hasType[pipeline.RepairError](err)) }()
 	if result, err = s.runInitialSnapshot(ctx); err == nil && !result.restarts() {

@@ -77,6 +77,9 @@ func (s *session) streamChanges(ctx context.Context, info source.ServerInfo, end
 	if err := s.addChecks(ctx, info, &cfg); err != nil {
 		return outcome{}, err
 	}
+	if end == nil {
+		defer s.traceCascades(ctx, info, &cfg)()
+	}
 	if end != nil {
 		cfg.Heartbeat = scanHeartbeat
 	}
@@ -159,6 +162,9 @@ func (s *session) snapshotPipeline(src Source) pipeline.Config {
 		Version: s.at.tracker.Version, StoreTables: s.out.storeTables, Capture: s.cfg.Filter.Table, Restart: snapshot.ErrOld,
 		Withholder: s.out.causes.NewWithholder(true),
 		Marks:      s.marks, OnPlan: s.out.causes.FirstRecord, OnPlaceholders: placeholders.Observe, BeforeDelivery: s.out.causes.PostponedCheck(),
+	}
+	if s.cfg.Repair.Auto && s.repairs != nil {
+		p.Repairs, placeholders.Repairs = s.repairs, s.repairs
 	}
 	if len(s.cfg.Format.Contracts) > 0 {
 		p.Contracts = &pipeline.Contracts{HasChangeTopic: s.cfg.Filter.HasChangeTopic, CheckDDL: s.contractTables(s.at.tracker).CheckDDL, StoreState: s.out.storeState}

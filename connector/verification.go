@@ -27,7 +27,8 @@ func (c *Connector) newScheduler() *auto.Scheduler {
 		Host: host, Connector: c.cfg.Name, Policy: c.cfg.Repair, Marks: c.marks, Throttle: c.throttle, Logger: c.deps.Logger, Metrics: m.verifications,
 		Reroutes: len(c.cfg.Format.Transforms) > 0 || c.cfg.Format.Naming.Rename != nil,
 		Barrier:  c.barrier, Repair: c.inbox.Repair, LagSeconds: func() float64 { return max(m.lagSeconds(), m.commits.Seconds()) },
-		History: func(ctx context.Context) ([]*schema.Table, error) { return c.deps.Store.Tables(ctx, math.MaxInt64) }, // deletes no version
+		IsKeyedDelayed: func() bool { return c.keyed.Load().IsDelayed() },
+		History:        func(ctx context.Context) ([]*schema.Table, error) { return c.deps.Store.Tables(ctx, math.MaxInt64) }, // deletes no version
 	})
 	m.onRows.Store(new(s.NoteRows))
 	return s
@@ -41,15 +42,19 @@ func (m *Manager) Verifications(name string) *auto.Scheduler {
 	return nil
 }
 
+// canVerify reports whether the sink is Kafka, and the connector runs in a daemon.
+func (c *Connector) canVerify(s *session) bool {
+	return s.out.causes.Watch() != nil && c.deps.Verifier.Node != nil
+}
+
 // allowVerifications lets the scheduler verify topics until the session calls end, which does not block.
 func (c *Connector) allowVerifications(s *session) (end func(stalled bool)) {
-	watch := s.out.causes.Watch()
-	if watch == nil || c.deps.Verifier.Node == nil { // the sink is not Kafka, or there is no daemon
+	if !c.canVerify(s) {
 		return func(bool) {}
 	}
 	legacyKeys := s.plan.LegacyKeys
 	return c.verifications.Attach(auto.Session{
-		ProducerID: watch.ProducerID, OmittedRows: s.out.causes.HasOmittedRows(),
+		ProducerID: s.out.causes.Watch().ProducerID, OmittedRows: s.out.causes.HasOmittedRows(),
 		LoadConfig: func() (cfg config.Config, err error) {
 			if cfg, err = c.rereadConfig(); err == nil && legacyKeys {
 				cfg.Format, _, err = cfg.LegacyFormat()
@@ -67,7 +72,12 @@ func (c *Connector) barrier(ctx context.Context, r repair.BarrierRequest) (repai
 	if err := c.recordResults(ctx, r); err != nil {
 		return repair.BarrierResponse{}, err
 	}
+	keyedCtx, cancel := context.WithTimeout(ctx, maxKeyedWait)
+	defer cancel()
 	response, err := c.inbox.Barrier(ctx, r, func() event.State { return c.Status().State })
+	if response.Reached {
+		c.awaitKeyed(keyedCtx)
+	}
 	if !r.Rows.IsAll() {
 		response.Rows, response.Moves = c.verifications.Completeness(r.Rows), c.marks.DismissedMoves(r.Rows)
 	}

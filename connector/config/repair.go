@@ -9,6 +9,7 @@ import (
 
 const (
 	repairModeProperty     = "cdcd.repair.mode"
+	repairCascadesProperty = "cdcd.repair.cascades"
 	verifyIntervalProperty = "cdcd.verify.interval.ms"
 )
 
@@ -21,6 +22,7 @@ func (p *parser) parseRepair(c *Config) repair.Policy {
 	}
 	policy.MaxDeletes, policy.MaxWrites = parseLimit("cdcd.repair.max.deletes"), parseLimit("cdcd.repair.max.writes")
 	policy.AllowsExplained = p.v.Choice("cdcd.repair.explained.deletes") == "allow"
+	policy.LooksUpCascades = p.v.Choice(repairCascadesProperty) == "lookup"
 	check := func(name string, enabled bool) {
 		switch {
 		case !enabled:
@@ -31,6 +33,7 @@ func (p *parser) parseRepair(c *Config) repair.Policy {
 		}
 	}
 	check(repairModeProperty, policy.Auto)
+	check(repairCascadesProperty, policy.LooksUpCascades)
 	check(verifyIntervalProperty, policy.Interval > 0)
 	return policy
 }

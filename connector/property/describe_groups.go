@@ -24,7 +24,7 @@ func groupedProperties() (all []grouping) { //nolint:funlen // the body is one d
 			errors.retry.timeout errors.retry.delay.max.ms errors.tolerance errors.log.enable
 			cdcd.dead.letter.topic cdcd.dead.letter.max.consecutive cdcd.repair.exclude.list cdcd.source.logs.cascades cdcd.helper.tables
 			cdcd.table.failure.handling.mode
-			cdcd.repair.mode cdcd.repair.max.deletes cdcd.repair.max.writes cdcd.repair.explained.deletes cdcd.verify.interval.ms
+			cdcd.repair.mode cdcd.repair.max.deletes cdcd.repair.max.writes cdcd.repair.explained.deletes cdcd.repair.cascades cdcd.verify.interval.ms
 			errors.log.include.messages`},
 		{"Contracts", "LOW", `
 			cdcd.contracts cdcd.contract.files`},

@@ -132,6 +132,8 @@ func repairRows() []Definition {
 			doc("Like `cdcd.repair.max.deletes`, for the rows that automatic repairs may publish although no [mark](../guides/marks.md) explains their difference."),
 		supported("cdcd.repair.explained.deletes", Choice, "limit").withChoices("limit", "allow").since(5).
 			doc("For the keys that `TRUNCATE TABLE` has removed: `limit` applies `cdcd.repair.max.deletes`, and `allow` deletes any number without approval."),
+		supported("cdcd.repair.cascades", Choice, "scan").withChoices("scan", "lookup").since(5).
+			doc("For the rows that a foreign key changes without row events: `lookup` [finds them by index](../guides/auto-repair.md#publish-cascades) and publishes them within seconds, without approval and in either repair mode. `scan` leaves them to a repair of the whole table."),
 		supported("cdcd.verify.interval.ms", Millis, "0").since(4).checked(checkVerifyInterval).
 			doc("[Verifies each topic](../guides/auto-repair.md#verify-on-a-schedule) once in this interval, from a second to a year; 0 disables the schedule."),
 		supported("cdcd.repair.exclude.list", Patterns, "").since(4).

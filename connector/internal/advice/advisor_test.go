@@ -89,7 +89,7 @@ func TestCascadeFindings_Bounded(t *testing.T) {
 	for i := range MaxLoggedNames + 7 {
 		found[schema.ID{Database: "d", Name: fmt.Sprint(i)}] = []schema.ForeignKey{{Name: "k"}}
 	}
-	if got := cascadeFindings(source.ServerInfo{}, found, nil); len(got) != MaxLoggedNames+1 || !strings.Contains(got[MaxLoggedNames].Text, "7 more cascading foreign keys in captured tables") {
+	if got := cascadeFindings(&config.Config{}, source.ServerInfo{}, found, nil); len(got) != MaxLoggedNames+1 || !strings.Contains(got[MaxLoggedNames].Text, "7 more cascading foreign keys in captured tables") {
 		t.Errorf("%d findings, the last is %v", len(got), got[len(got)-1])
 	}
 }

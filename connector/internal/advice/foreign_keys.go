@@ -13,6 +13,7 @@ import (
 	"cdcd/connector/internal/routing"
 	"cdcd/event"
 	"cdcd/internal/problem"
+	"cdcd/internal/server"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -21,15 +22,17 @@ import (
 type CascadingKeys map[schema.ID][]schema.ForeignKey
 
 // WarnCascades logs the keys that the previous call lacked, and the error of an incomplete check. It
-// returns the number of keys.
+// returns the number of keys whose cascades need a scan.
 func (a *Advisor) WarnCascades(info source.ServerInfo, found CascadingKeys, err error) (total int) {
 	if err != nil {
 		a.log.Warn("cannot check for cascading foreign keys", zap.Error(err))
 	}
-	for _, f := range cascadeFindings(info, found, a.cascades) {
+	for _, f := range cascadeFindings(a.Config, info, found, a.cascades) {
 		a.log.Warn(f.Text, zap.String("fix", f.Fix))
 	}
-	a.cascades = found
+	if a.cascades = found; AdviseLookups(a.Config, info) == "" {
+		return 0
+	}
 	for _, keys := range found {
 		total += len(keys)
 	}
@@ -57,17 +60,38 @@ func ExamineCascades(ctx context.Context, srv *source.Server, cfg config.Config,
 		keys, err = ReadCascadingKeys(ctx, srv, info, routing.CapturedIDs(cfg.Filter, tables), func(_ schema.ID, err error) { refused = cmp.Or(refused, err) })
 		err = cmp.Or(err, refused)
 	}
-	found = cascadeFindings(info, keys, nil)
+	found = cascadeFindings(&cfg, info, keys, nil)
 	if err != nil {
 		found = append(found, event.Finding{Text: "cannot check for cascading foreign keys: " + err.Error()})
 	}
 	return found
 }
 
+// AdviseLookups returns the change that lets a connector find the children of cascades, or "" if it can.
+func AdviseLookups(cfg *config.Config, info source.ServerInfo) string {
+	var steps []string
+	add := func(needed bool, step string) {
+		if needed {
+			steps = append(steps, step)
+		}
+	}
+	add(!cfg.Repair.LooksUpCascades, "set cdcd.repair.cascades=lookup")
+	add(!info.TracksSnapshots(), "set gtid_mode=ON")
+	add(server.OmitsColumns(info), "set binlog_row_image=FULL")
+	add(cfg.Sources.IsSet(), "remove gtid.source.includes and gtid.source.excludes")
+	return strings.Join(steps, ", and ")
+}
+
 // cascadeFindings returns a warning for each newly found cascading foreign key, skipping the
 // known ones. After MaxLoggedNames warnings, a final warning reports how many were omitted.
-func cascadeFindings(info source.ServerInfo, found, known CascadingKeys) (findings []event.Finding) {
-	const fix = "delete and update child rows in the application and then change the key to RESTRICT, or use MySQL 9.6 or later with innodb_native_foreign_keys=OFF on the server and its sources"
+// It returns none if the connector finds the children itself.
+func cascadeFindings(cfg *config.Config, info source.ServerInfo, found, known CascadingKeys) (findings []event.Finding) {
+	fix := "use MySQL 9.6 or later with innodb_native_foreign_keys=OFF on the server and its sources"
+	if lookups := AdviseLookups(cfg, info); lookups == "" {
+		return nil
+	} else if cfg.SinkType == "" {
+		fix = lookups + "; or " + fix
+	}
 	var added []string
 	for id, keys := range found {
 		for _, key := range keys {

@@ -9,6 +9,8 @@ import (
 	"cdcd/internal/mark"
 	"cdcd/internal/mark/note"
 	"cdcd/internal/server"
+	"cdcd/internal/verify/keyed"
+	"cdcd/internal/verify/keyed/rowimage"
 	"cdcd/schema"
 	"cdcd/source"
 )
@@ -18,6 +20,9 @@ const placeholderCause = "the binlog omitted columns of a row, so its record has
 // Placeholders handles the records with placeholders for values that the binlog has omitted. It is safe
 // for concurrent use.
 type Placeholders struct {
+	// Repairs, if set before the first record, receives the keys of the marks.
+	Repairs *keyed.Queue
+
 	marks    *mark.Recorder
 	expected bool // the next update would undo a repair, so a note replaces the mark
 	canNote  func() bool
@@ -54,8 +59,9 @@ func (p *Placeholders) MarkPostponed() {
 	}
 }
 
-// Observe handles an event with such a record. A repetition allocates nothing.
-func (p *Placeholders) Observe(r *event.Rows) {
+// Observe handles an event with such a record, whose rows unread returns unless it is nil. A repetition
+// allocates nothing, unless its keys are repaired.
+func (p *Placeholders) Observe(r *event.Rows, unread event.RowReader) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	id := r.Table.ID
@@ -71,10 +77,28 @@ func (p *Placeholders) Observe(r *event.Rows) {
 	if p.expected {
 		return
 	}
-	p.marks.Repeat(mark.Cause{Reason: mark.Values, Outputs: outputs}, placeholderCause, func() string {
+	cause, position := mark.Cause{Reason: mark.Values, Outputs: outputs}, func() string {
 		if r.Meta.Txn == nil {
 			return ""
 		}
 		return r.Meta.Txn.ID()
-	})
+	}
+	if p.Repairs != nil && unread != nil && len(outputs) > 0 {
+		if changes, err := readKeys(r.Table, unread); err == nil { // the encoder has read the same bytes
+			p.Repairs.Claim(cause.At(position()), placeholderCause, r.Table, changes...)
+			return
+		}
+	}
+	p.marks.Repeat(cause, placeholderCause, position)
+}
+
+// readKeys returns the after images of an event.
+func readKeys(t *schema.Table, r event.RowReader) (changes []rowimage.Change, _ error) {
+	before, after := make([]event.Value, len(t.Columns)), make([]event.Value, len(t.Columns))
+	for {
+		if more, err := r.Next(before, after); !more {
+			return changes, err
+		}
+		changes = append(changes, rowimage.NewRejected(nil, after))
+	}
 }

@@ -38,7 +38,7 @@ func (f *placeholderFixture) start(rowImage string) *Placeholders {
 func TestPlaceholders_MarkWithoutAllocating(t *testing.T) {
 	f := newPlaceholderFixture(t)
 	p := f.start("FULL")
-	if n := testing.AllocsPerRun(10, func() { p.Observe(f.rows) }); n > 0 || !f.marks.Has(f.key) {
+	if n := testing.AllocsPerRun(10, func() { p.Observe(f.rows, nil) }); n > 0 || !f.marks.Has(f.key) {
 		t.Errorf("got %v allocations and the marks %v", n, f.marks.List())
 	}
 }
@@ -46,12 +46,12 @@ func TestPlaceholders_MarkWithoutAllocating(t *testing.T) {
 func TestPlaceholders_PartialImagesPostponeMark(t *testing.T) {
 	f := newPlaceholderFixture(t)
 	p := f.start("NOBLOB")
-	p.Observe(f.rows)
+	p.Observe(f.rows, nil)
 	if notes := f.marks.ListNotes(); len(notes) > 0 {
 		t.Errorf("got the notes %v below level 5", notes)
 	}
 	f.level5 = true
-	p.Observe(f.rows)
+	p.Observe(f.rows, nil)
 	f.start("MINIMAL")
 	if f.marks.Len() > 0 {
 		t.Errorf("got the marks %v with partial row images", f.marks.List())

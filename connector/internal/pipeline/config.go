@@ -7,6 +7,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/health/activity"
 	"cdcd/internal/mark"
+	"cdcd/internal/verify/keyed/rowimage"
 	"cdcd/schema"
 	"cdcd/sink/format"
 	"cdcd/sink/target"
@@ -42,6 +43,7 @@ type Config struct {
 	DeadLetters   *DeadLetters
 	Contracts     *Contracts
 	Marks         *mark.Recorder
+	Repairs       KeyRepairs // repairs dead letters and placeholders by key
 	Withholder    Withholder
 	Notify        func(context.Context, event.Notification) []EncodeFunc // sends a notification and returns its records
 	SchemaChanges func(*event.DDL) EncodeFunc                            // encodes a DDL statement; may return nil
@@ -54,13 +56,19 @@ type Config struct {
 	// OnDDL is called for each statement that changes tables, even if it breaks a contract.
 	OnDDL func(*event.DDL)
 	// OnPlaceholders is called for an event with a record whose after image has placeholders, before that
-	// record is delivered. It is called concurrently.
-	OnPlaceholders func(*event.Rows)
+	// record is delivered. It is called concurrently. unread is nil, or returns the rows during the call.
+	OnPlaceholders func(rows *event.Rows, unread event.RowReader)
 	// VerifySplits makes the pipeline store event.Split.Checksum.
 	VerifySplits bool
 	// OnRead is called with the binlog position read so far. The last argument is the sequence
 	// number of the latest commit point, as returned by Metrics.Accepted.
 	OnRead func(file string, offset, boundary uint64)
+}
+
+// KeyRepairs repairs the keys of a cause without a scan.
+type KeyRepairs interface {
+	// Claim marks the only output of the cause.
+	Claim(c mark.Cause, text string, t *schema.Table, changes ...rowimage.Change)
 }
 
 // Source yields items in binlog order. The items of an [event.Poller] are processed in batches.

@@ -11,6 +11,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/mark"
 	"cdcd/internal/problem"
+	"cdcd/internal/verify/keyed/rowimage"
 	"cdcd/schema"
 	"cdcd/sink/format"
 )
@@ -39,6 +40,7 @@ type letterRuns struct {
 	total  int64
 	reads  int64 // the letters for snapshot rows
 	marks  *mark.Recorder
+	keys   KeyRepairs // may be nil
 	logged time.Time
 }
 
@@ -46,7 +48,7 @@ func newLetterRuns(c *Config) letterRuns {
 	if c.DeadLetters == nil {
 		return letterRuns{total: c.State.DeadLetterTotal, reads: c.State.SnapshotLetters}
 	}
-	return letterRuns{DeadLetters: c.DeadLetters, counts: c.State.DeadLetters, total: c.State.DeadLetterTotal, reads: c.State.SnapshotLetters, marks: c.Marks}
+	return letterRuns{DeadLetters: c.DeadLetters, counts: c.State.DeadLetters, total: c.State.DeadLetterTotal, reads: c.State.SnapshotLetters, marks: c.Marks, keys: c.Repairs}
 }
 
 // checkChunk counts and reports the dead letters of c. It returns an error if they exceed the
@@ -119,8 +121,7 @@ func (l *letterRuns) report(c *chunk, letters []int) {
 		if rows.Op == event.Read {
 			l.reads++
 		}
-		output := mark.Output{Table: rows.Table.ID, Contract: parseLetter(c, i).Contract}
-		l.marks.Add(mark.Cause{Reason: mark.Skipped, Outputs: []mark.Output{output}, Position: txnIDOf(rows), Recurs: true}, "a row became a dead letter; fix its cause before a repair")
+		l.mark(c, i, rows)
 	}
 	if len(letters) > 0 && time.Since(l.logged) >= letterLogInterval {
 		l.logged = time.Now()
@@ -130,8 +131,44 @@ func (l *letterRuns) report(c *chunk, letters []int) {
 	}
 }
 
+// collectKeys makes the encoder add the change of each dead letter to c.letters. Workers may call it.
+func (l *letterRuns) collectKeys(c *chunk) {
+	if l.keys != nil && c.letters == nil {
+		c.letters = map[int]rowimage.Change{}
+		c.onDeadLetter = func(record int, before, after []event.Value) { c.letters[record] = rowimage.NewRejected(before, after) }
+	}
+	c.batch.OnDeadLetter = c.onDeadLetter
+}
+
+// mark marks the output of the dead letter in record i, and requests the repair of its key if that suffices.
+func (l *letterRuns) mark(c *chunk, i int, rows *event.Rows) {
+	const text = "a row became a dead letter; fix its cause before a repair"
+	letter := parseLetter(c, i)
+	cause := mark.Cause{Reason: mark.Skipped, Outputs: []mark.Output{{Table: rows.Table.ID, Contract: letter.Contract}}, Position: txnIDOf(rows), Recurs: true}
+	switch change, known := c.letters[i]; {
+	case !known, rows.Partial && letter.Contract != "": // the row may have left the contract
+		l.marks.Add(cause, text)
+	case change.After != nil:
+		l.keys.Claim(cause, text, rows.Table, change)
+	case letter.Cause == "size" && c.hasTombstoneAfter(i): // after another cause, it may be in another partition
+		l.keys.Claim(cause, text, rows.Table)
+	default:
+		l.marks.Add(cause, text)
+	}
+}
+
+// hasTombstoneAfter reports whether the next record is the tombstone of the delete that record i rejects.
+func (c *chunk) hasTombstoneAfter(i int) bool {
+	if c.rowsOfRecord(i+1) != c.rowsOfRecord(i) {
+		return false
+	}
+	letter, next := &c.batch.Records[i], &c.batch.Records[i+1]
+	return next.Rejection == 0 && next.Role() == 't' && next.Row == letter.Row && next.Contract == letter.Contract
+}
+
 // letterFields holds the fields of a dead letter that the pipeline reads.
 type letterFields struct {
+	Cause    string `json:"cause"`
 	Reason   string `json:"reason"`
 	Contract string `json:"contract"` // the published topic; "" for a change topic
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"cdcd/event"
+	"cdcd/internal/base/largebuf"
 	"cdcd/internal/base/panics"
 	"cdcd/internal/position/gtid"
 	"cdcd/internal/problem"
@@ -22,6 +23,7 @@ func (p *pipeline) encodeLoop(ctx context.Context) {
 		c.batch.BeforeCompile = awaitEarlier
 		if p.DeadLetters != nil {
 			p.setSizeLimit(ctx, c)
+			p.letters.collectKeys(c)
 		}
 		c.err = p.encodeChunk(ctx, c)
 		c.batch.BeforeCompile = nil
@@ -41,15 +43,20 @@ func (p *pipeline) encodeChunk(ctx context.Context, c *chunk) (err error) {
 	})
 	for i := range c.tasks {
 		t, c.encoding = &c.tasks[i], i
-		if err := p.encodeTask(t, &c.batch); err != nil {
+		if err := p.encodeTask(t, c); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (p *pipeline) encodeTask(t *task, b *format.Batch) (err error) {
+func (p *pipeline) encodeTask(t *task, c *chunk) (err error) {
+	b := &c.batch
 	records, data := len(b.Records), len(b.Data)
+	var unread event.RowReader
+	if p.Repairs != nil && t.rows != nil && t.rows.Partial {
+		unread = c.forkRows(t.rows)
+	}
 	if t.metadata != nil {
 		err = t.metadata.encode(b)
 	} else if t.count, err = t.plan.Append(b, t.rows); err != nil {
@@ -61,11 +68,21 @@ func (p *pipeline) encodeTask(t *task, b *format.Batch) (err error) {
 	} else {
 		t.dropped, t.contractRecords = b.Dropped, countContractRecords(b.Records[records:])
 		if t.rows.Partial && p.OnPlaceholders != nil && hasPlaceholders(b.Records[records:]) {
-			p.OnPlaceholders(t.rows)
+			p.OnPlaceholders(t.rows, unread)
 		}
 	}
 	t.end, t.plan = len(b.Records), nil
 	return err
+}
+
+// forkRows returns a second reader of an event, or nil. It would keep a large event in memory.
+func (c *chunk) forkRows(rows *event.Rows) event.RowReader {
+	r, ok := rows.Reader.(event.ExactReader)
+	if !ok || rows.Size >= largebuf.Threshold {
+		return nil
+	}
+	c.fork = r.Fork(c.fork)
+	return c.fork
 }
 
 func hasPlaceholders(records []format.Record) bool {

@@ -19,18 +19,18 @@ var _ = mutant.Replace(mutant.AheadPosition, (*pipeline).deliverChunk, func(p *p
 
 var _ = mutant.Replace(mutant.AheadPosition, (*pipeline).commit, func(*pipeline, context.Context, event.State, bool) error { return nil })
 
-var _ = mutant.Replace(mutant.Crashes, (*pipeline).encodeTask, func(p *pipeline, t *task, b *format.Batch) error {
+var _ = mutant.Replace(mutant.Crashes, (*pipeline).encodeTask, func(p *pipeline, t *task, c *chunk) error {
 	if t.rows != nil {
-		end := len(b.Records)
+		end := len(c.batch.Records)
 		switch t.rows.Table.ID.Name {
 		case "panics":
-			_ = b.Records[end]
+			_ = c.batch.Records[end]
 		case "kills":
 			go func() { panic("outside of any recovery") }()
 			select {}
 		}
 	}
-	return p.encodeTask(t, b)
+	return p.encodeTask(t, c)
 })
 
 var _ = mutant.Replace(mutant.RepairOmitsTombstone, (*Repair).appendDelete, func(r *Repair, b *format.Batch, deletes []*event.Rows) error {

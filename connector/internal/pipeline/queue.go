@@ -10,6 +10,7 @@ import (
 	"cdcd/event"
 	"cdcd/internal/base/largebuf"
 	"cdcd/internal/health/activity"
+	"cdcd/internal/verify/keyed/rowimage"
 	"cdcd/sink/format"
 )
 
@@ -55,6 +56,10 @@ type chunk struct {
 	encoding  int // the index of the task that the worker is encoding
 	sizeLimit *format.SizeLimit
 	checked   []checkedRecord // the records that passed sizeLimit.Check
+
+	letters      map[int]rowimage.Change // by the index of their record; nil without Config.Repairs
+	onDeadLetter func(record int, before, after []event.Value)
+	fork         event.RowReader // see [event.ExactReader]
 }
 
 // recycleRows returns the buffers of the chunk's row events to the source for reuse.
@@ -324,6 +329,7 @@ func (q *queue) releaseChunk(c *chunk) {
 	q.size, q.taken = q.size-c.bytes, q.taken-c.bytes
 	if len(q.free) < q.maxChunks {
 		clear(c.tasks)
+		clear(c.letters)
 		c.tasks, c.commit, c.bytes = c.tasks[:0], nil, 0
 		c.batch.Reset()
 		q.free = append(q.free, c)
