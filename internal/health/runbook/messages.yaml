@@ -2418,7 +2418,7 @@
     - match:
         - "does not log cascaded changes"
       remedy: >-
-        Change child rows in the application and the key to `RESTRICT`, or upgrade to MySQL 9.6. [Automatic repair](guides/auto-repair.md) or [`cdcd verify CONNECTOR --repair`](guides/verify.md#repair) publishes the missed changes.
+        Let cdcd [publish the cascades](guides/auto-repair.md#publish-cascades), or upgrade to MySQL 9.6. The message names the settings to change. Until then, [automatic repair](guides/auto-repair.md) or [`cdcd verify CONNECTOR --repair`](guides/verify.md#repair) scans the table.
     - match:
         - "only if its source does"
       remedy: >-
@@ -2431,6 +2431,50 @@
         - "cannot check for cascading foreign keys"
       remedy: >-
         The stream continues, and the gauge may be too low. After a timeout or a failed connection, cdcd retries, and marks the unread tables after ten minutes. For a denied or damaged table, grant `SELECT` or repair it, and restart the connector; until then, deletes and primary key updates in other tables mark it and its descendants.
+
+- title: Repair by key
+  subsection: true
+  note: |-
+    These reasons follow `cannot repair a topic by key` in the log. Nothing is lost: the topic keeps its [mark](guides/marks.md), which automatic repair or `cdcd verify CONNECTOR --marked --repair` ends with a scan.
+  entries:
+    - match:
+        - "no read view precedes the cascade"
+        - "the read view lacks changes"
+        - "the stream has lost its connection, or reads the archive"
+        - "DDL has changed a related table"
+        - "DDL or a lost connection has followed the cause"
+        - "an XA branch has committed whose rows were not recorded"
+        - "the connector has stopped streaming"
+        - "a row changed during every attempt"
+      remedy: >-
+        Later changes are repaired by key again. If this recurs, check the connector's lag, and `XA RECOVER` for a forgotten branch.
+    - match:
+        - "the lookups took too long"
+        - "tables have too many rows"
+        - "the related tables have too many changes"
+        - "too many keys are waiting"
+      remedy: >-
+        The change exceeds a [limit](internals/cascades.md#the-life-of-a-view). To avoid the scan, delete fewer parents at once, or delete the children of a large parent first.
+    - match:
+        - "a related table has a partial row image"
+        - "a related table has a change with unknown rows"
+        - "the values of a changed row are unknown"
+      remedy: >-
+        Use `binlog_format=ROW` and `binlog_row_image=FULL` in all sessions.
+    - match:
+        - "a key is equal to another only in its collation"
+        - "a key that ends in a space connects"
+      remedy: >-
+        Store the same characters in a child as in its parent, including letter case, accents and trailing spaces.
+    - match:
+        - "a cascade changes a column that another cascading key shares"
+        - "the record key contains no unique key"
+        - "a row has several record keys"
+        - "a transform drops a changed row"
+        - "a rejected change has also changed the record key"
+        - "a row no longer belongs to the contract"
+      remedy: >-
+        Only a comparison can find the right records of such a row. Nothing else is needed.
 
 - title: Statements that remove or add rows
   subsection: true

@@ -21,25 +21,21 @@ func (s *shop) showCascade(ctx context.Context, logf fetch.Logf) error {
 	if _, err := s.db.ExecContext(ctx, statement); err != nil {
 		return err
 	}
-	if err := s.awaitCascadeMark(ctx, true); err != nil {
-		return err
-	}
-	logf("MySQL deleted the lines too, but did not log that. cdcd has marked %s.", linesTopic)
+	logf("MySQL deleted the lines too, but did not log that.")
 	var config map[string]string
 	if err := s.getFromCdcd(ctx, "/connectors/shop/config", &config); err != nil {
 		return err
 	}
-	if config["cdcd.repair.mode"] != "auto" {
+	if config["cdcd.repair.cascades"] != "lookup" {
 		return s.checkWithoutRepair(ctx, order)
 	}
-	logf("The repair starts in about 20 seconds ...")
 	if err := s.awaitLines(ctx, order, 0); err != nil {
 		return err
 	}
-	if err := s.awaitCascadeMark(ctx, false); err != nil {
+	if err := s.awaitNoCascadeMark(ctx); err != nil {
 		return err
 	}
-	logf("cdcd has published the deletes and cleared the mark. The read model has no line of order %d.", order)
+	logf("cdcd has found them, and published their deletes to %s. The read model has no line of order %d.", linesTopic, order)
 	return s.awaitLines(ctx, 1, 1) // the order in schema.sql keeps its line
 }
 
@@ -83,10 +79,10 @@ func (s *shop) awaitLines(ctx context.Context, order int64, want int) error {
 	})
 }
 
-func (s *shop) awaitCascadeMark(ctx context.Context, present bool) error {
-	return s.await(ctx, "cdcd to set or clear the cascade mark", func() (bool, error) {
+func (s *shop) awaitNoCascadeMark(ctx context.Context) error {
+	return s.await(ctx, "cdcd to clear the cascade mark", func() (bool, error) {
 		var list status.MarkList
 		err := s.getFromCdcd(ctx, "/connectors/shop/marks", &list)
-		return slices.ContainsFunc(list.Marks, func(m status.Mark) bool { return m.Reason == mark.Cascade }) == present, err
+		return !slices.ContainsFunc(list.Marks, func(m status.Mark) bool { return m.Reason == mark.Cascade }), err
 	})
 }

@@ -60,8 +60,8 @@ func TestShop(t *testing.T) {
 		editConnector(t, s, connectorFile, `"cdcd.context.headers": "requestId",`, "")
 		wantFailure(t, s, "request-id", "the event arrived without the request's id")
 	}))
-	must(t.Run("cascade without automatic repair", func(t *testing.T) {
-		editConnector(t, s, connectorFile, `"cdcd.repair.mode": "auto",`, "")
+	must(t.Run("cascade without lookups", func(t *testing.T) {
+		editConnector(t, s, connectorFile, `"cdcd.repair.mode": "auto",`, "", `"cdcd.repair.cascades": "lookup",`, "")
 		wantFailure(t, s, "cascade", "the read model keeps 2 lines")
 	}))
 	must(t.Run("redelivery without the ledger", func(t *testing.T) {

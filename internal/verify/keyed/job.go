@@ -26,7 +26,6 @@ var (
 	errVoid     = errors.New("DDL or a lost connection has followed the cause")
 	errChanging = errors.New("a row changed during every attempt")
 	errUnknown  = errors.New("a row no longer belongs to the contract, and its last record is unknown")
-	errLagging  = errors.New("the connector lags")
 )
 
 // delayError is a failure after which a job is retried.
@@ -115,7 +114,7 @@ func (q *Queue) attempt(ctx context.Context, j *job, confirmed *bool) error {
 	if !*confirmed {
 		response, err := q.cfg.Barrier(ctx, repair.BarrierRequest{Wait: true})
 		if *confirmed = response.Reached; !response.Reached {
-			return delayError{error: cmp.Or(err, errLagging)}
+			return delayError{error: cmp.Or(err, context.DeadlineExceeded)}
 		}
 	}
 	if j.Void != nil && j.Void.Load() {

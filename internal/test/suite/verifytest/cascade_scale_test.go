@@ -45,7 +45,7 @@ func startCascadeLoad(t *testing.T, version mysqltest.Version, children int) *ca
 	if l.primary.Flavor == mysqltest.MariaDB {
 		l.exec("SET GLOBAL userstat = 1")
 	} else {
-		l.server = mysqltest.Start(t, version, mysqltest.Own(), mysqltest.Flags(pool, "--server-id=2", "--performance-schema=ON"))
+		l.server = mysqltest.Start(t, version, mysqltest.Own(), mysqltest.Flags(pool, "--server-id=2", "--performance-schema=ON", "--replica-parallel-workers=0", "--sync-binlog=0"))
 		l.server.Follow(t, l.primary)
 		l.server.CatchUp(t, l.primary)
 		servers = append(servers, l.server)
