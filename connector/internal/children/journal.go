@@ -1,18 +1,18 @@
 package children
 
 import (
-	"errors"
 	"slices"
 	"sort"
 
 	"cdcd/binlog"
 	"cdcd/event"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 )
 
 var (
-	errNoView = errors.New("no read view precedes the cascade, as after a start or while the connector lags")
-	errGap    = errors.New("the read view lacks changes of the tables that the stream could not follow")
+	errNoView = problem.New("keyed.interrupted", "no read view precedes the cascade, as after a start or while the connector lags")
+	errGap    = problem.New("keyed.interrupted", "the read view lacks changes of the tables that the stream could not follow")
 )
 
 // journal holds the transactions of a family that the oldest view may lack. Tracer.mu guards it.

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/keyed/rowimage"
 	"cdcd/schema"
 	"cdcd/snapshot"
@@ -21,8 +22,8 @@ import (
 const valuesPerQuery = 250
 
 var (
-	errSlow      = errors.New("the lookups took too long")
-	errCollation = errors.New("a key is equal to another only in its collation")
+	errSlow      = problem.New("keyed.too-large", "the lookups took too long")
+	errCollation = problem.New("keyed.collation", "a key is equal to another only in its collation")
 )
 
 // lookup reads and caches the children in a view.

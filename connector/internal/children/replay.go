@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"cdcd/event"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/keyed"
 	"cdcd/internal/verify/keyed/rowimage"
 	"cdcd/schema"
@@ -16,10 +17,10 @@ import (
 const maxReplayBytes = keyed.MaxBytes / 2
 
 var (
-	errPartial  = errors.New("a related table has a partial row image")
-	errTooMany  = errors.New("the cascades and the recent changes of their tables have too many rows")
-	errOverlaps = errors.New("a cascade changes a column that another cascading key shares")
-	errPadding  = errors.New("a key that ends in a space connects a CHAR with a VARCHAR")
+	errPartial  = problem.New("keyed.partial-rows", "a related table has a partial row image")
+	errTooMany  = problem.New("keyed.too-large", "the cascades and the recent changes of their tables have too many rows")
+	errOverlaps = problem.New("keyed.needs-comparison", "a cascade changes a column that another cascading key shares")
+	errPadding  = problem.New("keyed.collation", "a key that ends in a space connects a CHAR with a VARCHAR")
 )
 
 // change is the change of one row. before is nil for an insert, and after for a delete. The rows are immutable.

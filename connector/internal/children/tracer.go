@@ -2,13 +2,13 @@ package children
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 
 	"cdcd/connector/internal/cascade"
 	"cdcd/event"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/keyed"
 	"cdcd/schema"
 	"cdcd/source"
@@ -22,11 +22,11 @@ const (
 )
 
 var (
-	errInterrupted = errors.New("the stream has lost its connection, or reads the archive")
-	errAltered     = errors.New("DDL has changed a related table")
-	errUnknownRows = errors.New("a related table has a change with unknown rows")
-	errOverflow    = errors.New("the related tables have too many changes")
-	errUnknownXA   = errors.New("an XA branch has committed whose rows were not recorded")
+	errInterrupted = problem.New("keyed.interrupted", "the stream has lost its connection, or reads the archive")
+	errAltered     = problem.New("keyed.interrupted", "DDL has changed a related table")
+	errUnknownRows = problem.New("keyed.partial-rows", "a related table has a change with unknown rows")
+	errOverflow    = problem.New("keyed.too-large", "the related tables have too many changes")
+	errUnknownXA   = problem.New("keyed.interrupted", "an XA branch has committed whose rows were not recorded")
 )
 
 // Config holds the dependencies of a [Tracer].

@@ -2437,7 +2437,8 @@
   note: |-
     These reasons follow `cannot repair a topic by key` in the log. Nothing is lost: the topic keeps its [mark](guides/marks.md), which automatic repair or `cdcd verify CONNECTOR --marked --repair` ends with a scan.
   entries:
-    - match:
+    - code: keyed.interrupted
+      match:
         - "no read view precedes the cascade"
         - "the read view lacks changes"
         - "the stream has lost its connection, or reads the archive"
@@ -2448,25 +2449,29 @@
         - "a row changed during every attempt"
       remedy: >-
         Later changes are repaired by key again. If this recurs, check the connector's lag, and `XA RECOVER` for a forgotten branch.
-    - match:
+    - code: keyed.too-large
+      match:
         - "the lookups took too long"
         - "tables have too many rows"
         - "the related tables have too many changes"
         - "too many keys are waiting"
       remedy: >-
         The change exceeds a [limit](internals/cascades.md#the-life-of-a-view). To avoid the scan, delete fewer parents at once, or delete the children of a large parent first.
-    - match:
+    - code: keyed.partial-rows
+      match:
         - "a related table has a partial row image"
         - "a related table has a change with unknown rows"
         - "the values of a changed row are unknown"
       remedy: >-
         Use `binlog_format=ROW` and `binlog_row_image=FULL` in all sessions.
-    - match:
+    - code: keyed.collation
+      match:
         - "a key is equal to another only in its collation"
         - "a key that ends in a space connects"
       remedy: >-
         Store the same characters in a child as in its parent, including letter case, accents and trailing spaces.
-    - match:
+    - code: keyed.needs-comparison
+      match:
         - "a cascade changes a column that another cascading key shares"
         - "the record key contains no unique key"
         - "a row has several record keys"

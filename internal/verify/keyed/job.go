@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/keyed/rowimage"
 	"cdcd/internal/verify/repair"
 	"cdcd/schema"
@@ -23,9 +24,9 @@ const (
 )
 
 var (
-	errVoid     = errors.New("DDL or a lost connection has followed the cause")
-	errChanging = errors.New("a row changed during every attempt")
-	errUnknown  = errors.New("a row no longer belongs to the contract, and its last record is unknown")
+	errVoid     = problem.New("keyed.interrupted", "DDL or a lost connection has followed the cause")
+	errChanging = problem.New("keyed.interrupted", "a row changed during every attempt")
+	errUnknown  = problem.New("keyed.needs-comparison", "a row no longer belongs to the contract, and its last record is unknown")
 )
 
 // delayError is a failure after which a job is retried.

@@ -9,6 +9,7 @@ import (
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/keyed/rowimage"
 	"cdcd/internal/verify/repair"
@@ -17,11 +18,11 @@ import (
 )
 
 var (
-	errNotUnique  = errors.New("the record key contains no unique key of the table")
-	errAmbiguous  = errors.New("a row has several record keys, or shares its key with others")
-	errIncomplete = errors.New("the values of a changed row are unknown")
-	errMoved      = errors.New("a rejected change has also changed the record key")
-	errFiltered   = errors.New("a transform drops a changed row, whose earlier values it may have published")
+	errNotUnique  = problem.New("keyed.needs-comparison", "the record key contains no unique key of the table")
+	errAmbiguous  = problem.New("keyed.needs-comparison", "a row has several record keys, or shares its key with others")
+	errIncomplete = problem.New("keyed.partial-rows", "the values of a changed row are unknown")
+	errMoved      = problem.New("keyed.needs-comparison", "a rejected change has also changed the record key")
+	errFiltered   = problem.New("keyed.needs-comparison", "a transform drops a changed row, whose earlier values it may have published")
 )
 
 // planner caches the plan of each output. Only [Queue.Run] uses it.

@@ -11,6 +11,7 @@ import (
 
 	"cdcd/connector/config"
 	"cdcd/internal/mark"
+	"cdcd/internal/problem"
 	"cdcd/internal/verify/keyed/rowimage"
 	"cdcd/internal/verify/repair"
 	"cdcd/schema"
@@ -23,8 +24,8 @@ const MaxBytes = 64 << 20
 const minPause = 100 * time.Millisecond
 
 var (
-	errTooMany = errors.New("too many keys are waiting")
-	errStopped = errors.New("the connector has stopped streaming")
+	errTooMany = problem.New("keyed.too-large", "too many keys are waiting")
+	errStopped = problem.New("keyed.interrupted", "the connector has stopped streaming")
 )
 
 // Config holds the dependencies of a [Queue].
