@@ -66,6 +66,34 @@ func (r *reader) markCascade(c *Cascade) {
 	}
 }
 
+// prepareCascades keeps the cascades of a branch, which may have none, until resolveCascades.
+func (r *reader) prepareCascades(x xid, b *branch) {
+	r.xa.cascades[x] = b.cascades
+	if r.cfg.tracer != nil {
+		r.cfg.tracer.PrepareBranch(string(x))
+	}
+}
+
+// resolveCascades marks the cascades of a prepared branch again at its commit.
+func (r *reader) resolveCascades(x xid, commit bool) {
+	cascades, known := r.xa.cascades[x]
+	delete(r.xa.cascades, x)
+	if r.cfg.tracer != nil {
+		r.cfg.tracer.ResumeBranch(string(x))
+	}
+	if !commit || r.cfg.cascades == nil {
+		return
+	}
+	if !known { // a restart rereads only the branches with captured rows
+		c := *r.cfg.cascades.Unarchived()
+		c.Text = "an XA branch that was prepared before a restart may have cascaded from an uncaptured table"
+		cascades = []*Cascade{&c}
+	}
+	for _, c := range cascades {
+		r.markCascade(c)
+	}
+}
+
 // checkCascades marks the outputs to which a rows event may have cascaded.
 func (r *reader) checkCascades(e *rawRows, flags uint16) {
 	op := rowsEvents[e.header.Type].op

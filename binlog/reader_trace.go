@@ -62,12 +62,6 @@ func (r *reader) traceUndo(all bool) {
 	}
 }
 
-func (r *reader) tracePrepare(x xid) {
-	if r.cfg.tracer != nil {
-		r.cfg.tracer.PrepareBranch(string(x))
-	}
-}
-
 // traceEnd is called with the position after txn.
 func (r *reader) traceEnd(txn *event.Txn, end *event.Position) {
 	switch {

@@ -62,10 +62,7 @@ func (r *reader) onPrepared(x xid, onePhase bool) error {
 		r.resolveBranch(b, true)
 		return nil
 	}
-	r.tracePrepare(x)
-	if b.cascades != nil {
-		r.xa.cascades[x] = b.cascades
-	}
+	r.prepareCascades(x, b)
 	e := event.Branch{XID: string(x)}
 	captured := b.len() > 0
 	if s := r.cfg.survey; s != nil {
@@ -103,7 +100,7 @@ func (r *reader) restoreBranch(x xid, b *branch) error {
 	if err := r.catchUp.markFound(b.txn, x); err != nil {
 		return err
 	}
-	r.tracePrepare(x)
+	r.prepareCascades(x, b)
 	r.xa.storePrepared(x, b)
 	r.prepared = slices.Clone(r.prepared)
 	for i := range r.prepared {
@@ -140,13 +137,7 @@ func (r *reader) onResolved(x xid, start uint64, commit bool) error {
 	}
 	r.prepared = withoutBranch(r.prepared, x)
 	delete(r.xa.branches, x)
-	if r.cfg.tracer != nil {
-		r.cfg.tracer.ResumeBranch(string(x))
-	}
-	for i := 0; commit && i < len(r.xa.cascades[x]); i++ {
-		r.markCascade(r.xa.cascades[x][i])
-	}
-	delete(r.xa.cascades, x)
+	r.resolveCascades(x, commit)
 	r.resolveBranch(b, commit)
 	return nil
 }
