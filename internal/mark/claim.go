@@ -1,6 +1,7 @@
 package mark
 
 import (
+	"maps"
 	"slices"
 
 	"go.uber.org/zap"
@@ -70,7 +71,7 @@ func (r *Recorder) Unclaimed(marks []Mark) []Mark {
 func (r *Recorder) IsAllClaimed() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.claims) == 0 {
+	if !slices.ContainsFunc(slices.Collect(maps.Values(r.claims)), func(held claims) bool { return held.open > 0 }) {
 		return false
 	}
 	for key := range r.set.marks {

@@ -137,7 +137,7 @@ func (r *Recorder) SetObstacles(o Output, through Serial, found map[Reason]Obsta
 	defer r.mu.Unlock()
 	for _, reason := range Reasons() {
 		old, ok := r.set.marks[Key{o, reason}]
-		if !ok || r.tables[o.Table] == nil || (old.Serial > through && reason != Verify) {
+		if !ok || r.tables[o.Table] == nil || (r.findUnclaimed(old.Key) > through && reason != Verify) {
 			continue
 		}
 		m := old

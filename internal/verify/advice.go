@@ -95,9 +95,6 @@ func (r *Result) disproves(m mark.Mark) bool {
 	return remedy == decide.Clear && r.Skipped == "" && (r.unlocated == nil || !decide.MayStrandKeys(m))
 }
 
-// clears reports whether r ends m.
-func (r *Result) clears(m mark.Mark) bool { return r.disproves(m) && m.Serial <= r.through }
-
 // explainKept returns the reason why r does not clear m, with advice for the reader that flags describes.
 func (r *Result) explainKept(m mark.Mark, flags runFlags) string {
 	reason, remedy := r.situation.Keeps(m, r.Decision)

@@ -84,7 +84,7 @@ func (c checkpoint) conclude(finished []task) (differences []repair.Difference, 
 			differences = append(differences, repair.Difference{Output: t.markOutput(), Keys: n})
 		}
 		for _, m := range c.marks[t.outputID] {
-			if !t.result.clears(m) {
+			if !t.result.disproves(m) { // Through protects a later cause, which may be repaired by key
 				continue
 			}
 			i := slices.IndexFunc(clean, func(s mark.Selector) bool { return s.Reason == m.Reason && s.Through == t.result.through })

@@ -25,7 +25,11 @@ func TestClears_KeepsMarksThatItDidNotCover(t *testing.T) {
 		"skipped":     {result: Result{Skipped: "no key"}, kept: true},
 		"no registry": {result: Result{unlocated: context.DeadlineExceeded}, mark: mark.Mark{KeyChanged: true}, kept: true},
 	} {
-		if c.result.clears(c.mark) == c.kept {
+		var set mark.Set
+		c.result.through, c.mark.Serial = 1, c.mark.Serial+1
+		set.Apply(mark.Update{Put: []mark.Mark{c.mark}})
+		_, clean := checkpoint{marks: map[outputID][]mark.Mark{{}: {c.mark}}}.conclude([]task{{result: &c.result}})
+		if cleared := len(clean) == 1 && len(set.Select(clean[0])) == 1; cleared == c.kept {
 			t.Errorf("%s: kept is not %v", name, c.kept)
 		}
 	}
