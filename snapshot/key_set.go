@@ -91,6 +91,16 @@ func NewKeySet(t *schema.Table, columns []int, keys [][]event.Value) (*KeySet, e
 	return s, nil
 }
 
+// IsConverted reports whether a lookup converts a column, and so uses neither its index nor its collation.
+func (s *KeySet) IsConverted() bool {
+	for n, i := range s.columns {
+		if s.charsets[n] != s.table.Columns[i].Charset {
+			return true
+		}
+	}
+	return false
+}
+
 // hasSeveralEncodings reports whether different strings of a character set may convert to a literal.
 // Converting the literal back would then select only one of them.
 func hasSeveralEncodings(charset, literal string) bool {

@@ -8,7 +8,7 @@
 //	family.go   the tables that foreign keys connect
 //	tracer.go   the methods that the binlog reader calls
 //	journal.go  the transactions of a family
-//	views.go    the life of the read views
+//	views.go    the life of the read views; xa.go for the XA commits that they contain
 //	replay.go   repeats the cascades of a journal
 //	lookup.go   the queries in a view
 //

@@ -11,12 +11,14 @@ import (
 )
 
 var (
-	errNoView = problem.New("keyed.interrupted", "no read view precedes the cascade, as after a start or while the connector lags")
-	errGap    = problem.New("keyed.interrupted", "the read view lacks changes of the tables that the stream could not follow")
+	errNoView    = problem.New("keyed.interrupted", "no read view precedes the cascade, as after a start or while the connector lags")
+	errUnknownXA = problem.New("keyed.interrupted", "XA RECOVER does not confirm that the read view contains every committed XA branch")
+	errGap       = problem.New("keyed.interrupted", "the read view lacks changes of the tables that the stream could not follow")
 )
 
 // journal holds the transactions of a family that the oldest view may lack. Tracer.mu guards it.
 type journal struct {
+	number    uint64          // see Tracer.journals
 	committed []*txn          // in binlog order
 	open      *txn            // nil until the open transaction changes the family
 	prepared  map[string]*txn // by xid
@@ -58,8 +60,8 @@ func (p place) hasReached(target event.Position) bool {
 }
 
 // newJournal returns a journal that lacks the transactions before a position.
-func newJournal(start event.Position, xaCommits uint64) *journal {
-	return &journal{committed: []*txn{{end: start, xaCommits: xaCommits, gap: true}}, prepared: map[string]*txn{}}
+func newJournal(number uint64, start event.Position, xaCommits uint64) *journal {
+	return &journal{number: number, committed: []*txn{{end: start, xaCommits: xaCommits, gap: true}}, prepared: map[string]*txn{}}
 }
 
 // trim removes the leading transactions that a view certainly contains. Repeating the others on the view's
@@ -113,8 +115,11 @@ func (j *journal) takeBatch(v *view, limit *event.Position) *batch {
 	if b.txns == nil {
 		return nil
 	}
-	if b.txns = slices.Clone(b.txns); b.err == nil && slices.ContainsFunc(b.txns, func(t *txn) bool { return t.gap }) {
-		b.err = errGap
+	b.txns = slices.Clone(b.txns)
+	if b.err == nil && slices.ContainsFunc(b.txns, func(t *txn) bool { return t.gap }) {
+		if b.err = errGap; b.txns[0].xaCommits > v.xaCommits {
+			b.err = errUnknownXA
+		}
 	}
 	return b
 }

@@ -1,6 +1,7 @@
 package children
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"cdcd/event"
 	"cdcd/internal/problem"
@@ -21,8 +23,12 @@ import (
 // valuesPerQuery keeps a condition within the memory of MySQL's range optimizer.
 const valuesPerQuery = 250
 
+// maxLockTime is the time after a view's first query until which MariaDB gets further ones.
+const maxLockTime = 750 * time.Millisecond
+
 var (
 	errSlow      = problem.New("keyed.too-large", "the lookups took too long")
+	errEncodings = problem.New("keyed.needs-comparison", "a key has characters with several codes in its character set")
 	errCollation = problem.New("keyed.collation", "a key is equal to another only in its collation")
 )
 
@@ -35,6 +41,7 @@ type lookup struct {
 	// strings holds the values that each string column of a key has had. Those of a parent's change are true.
 	strings map[column]map[string]bool
 	bytes   int
+	used    *int // the memory of all lookups in the view
 }
 
 // column is a column of a child.
@@ -46,9 +53,11 @@ type column struct {
 // charge counts the memory of some rows.
 func (l *lookup) charge(rows ...[]event.Value) error {
 	for _, row := range rows {
-		l.bytes += rowimage.Size(row)
+		size := rowimage.Size(row)
+		l.bytes, *l.used = l.bytes+size, *l.used+size
 	}
-	if l.bytes > maxReplayBytes {
+	if *l.used > maxReplayBytes {
+		*l.used -= l.bytes // the other families may still fit
 		return errTooMany
 	}
 	return nil
@@ -83,7 +92,10 @@ func (l *lookup) fetch(ctx context.Context, k *key, changes []change) (map[strin
 
 // releaseAfter releases the metadata locks of a query. MariaDB does so only at the end of the view.
 func (l *lookup) releaseAfter(ctx context.Context, query func() error) error {
-	if l.flavor == event.MariaDB {
+	if v := l.view; l.flavor == event.MariaDB {
+		if v.locked = cmp.Or(v.locked, time.Now()); time.Since(v.locked) > maxLockTime {
+			return errSlow
+		}
 		return query()
 	}
 	if _, err := l.view.Query(ctx, "SAVEPOINT cdcd"); err != nil {
@@ -130,6 +142,9 @@ func (l *lookup) newReader(ctx context.Context, k *key, tuples [][]event.Value) 
 	keys, err := snapshot.NewKeySet(t.Table, k.columns, tuples)
 	if err != nil {
 		return nil, err
+	}
+	if keys.IsConverted() {
+		return nil, errEncodings
 	}
 	reader, err := snapshot.NewLookup(keys)
 	if err != nil {

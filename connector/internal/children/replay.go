@@ -2,8 +2,8 @@ package children
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"cdcd/event"
@@ -13,14 +13,14 @@ import (
 	"cdcd/schema"
 )
 
-// maxReplayBytes limits the rows that one replay decodes or reads, as measured by [rowimage.Size].
+// maxReplayBytes limits the rows that the replays of one view decode or read, as measured by [rowimage.Size].
 const maxReplayBytes = keyed.MaxBytes / 2
 
 var (
-	errPartial  = problem.New("keyed.partial-rows", "a related table has a partial row image")
-	errTooMany  = problem.New("keyed.too-large", "the cascades and the recent changes of their tables have too many rows")
-	errOverlaps = problem.New("keyed.needs-comparison", "a cascade changes a column that another cascading key shares")
-	errPadding  = problem.New("keyed.collation", "a key that ends in a space connects a CHAR with a VARCHAR")
+	errPartial = problem.New("keyed.partial-rows", "a related table has a partial row image")
+	errTooMany = problem.New("keyed.too-large", "the cascades and the recent changes of their tables have too many rows")
+	errOrder   = problem.New("keyed.needs-comparison", "the result of a cascade depends on the order of two foreign keys")
+	errPadding = problem.New("keyed.collation", "a key that ends in a space connects a CHAR with a VARCHAR")
 )
 
 // change is the change of one row. before is nil for an insert, and after for a delete. The rows are immutable.
@@ -38,28 +38,36 @@ type replay struct {
 	// referrers lists the keys of the changed rows that have referred to each value.
 	referrers map[*key]map[string][]string
 
+	steps []step // those of the current parent's cascade
+
+	events []*rowsEvent
+	logged [][]change // the rows of each event
+
 	cascaded  map[*table][]rowimage.Change // the result
 	keptBytes int                          // the size of the changes that were added to the journal
 }
 
-func newReplay(l *lookup) *replay {
-	return &replay{lookup: l, rows: map[*table]map[string][]event.Value{}, referrers: map[*key]map[string][]string{}, cascaded: map[*table][]rowimage.Change{}}
+// newReplay decodes some transactions. It uses no view, because one that has run a query may block DDL.
+func newReplay(l *lookup, txns []*txn) (*replay, error) {
+	r := &replay{lookup: l, rows: map[*table]map[string][]event.Value{}, referrers: map[*key]map[string][]string{}, cascaded: map[*table][]rowimage.Change{}}
+	for _, t := range txns {
+		for _, e := range t.events {
+			changes, err := r.decode(e)
+			if err != nil {
+				return nil, err
+			}
+			r.events, r.logged = append(r.events, e), append(r.logged, changes)
+		}
+	}
+	return r, nil
 }
 
 // run stores the changes of each new cascade in its event, because a later view may not contain them either.
-func (r *replay) run(ctx context.Context, txns []*txn) error {
-	var events []*rowsEvent
-	for _, t := range txns {
-		events = append(events, t.events...)
-	}
-	logged, parents := make([][]change, len(events)), map[*table][]change{}
-	for i, e := range events {
-		var err error
-		if logged[i], err = r.decode(e); err != nil {
-			return err
-		}
+func (r *replay) run(ctx context.Context) error {
+	parents := map[*table][]change{}
+	for i, e := range r.events {
 		if e.cascades {
-			parents[e.table] = append(parents[e.table], logged[i]...)
+			parents[e.table] = append(parents[e.table], r.logged[i]...)
 		}
 	}
 	for t, changes := range parents {
@@ -67,8 +75,8 @@ func (r *replay) run(ctx context.Context, txns []*txn) error {
 			return err
 		}
 	}
-	for i, e := range events {
-		if err := r.replayEvent(ctx, e, logged[i]); err != nil {
+	for i, e := range r.events {
+		if err := r.replayEvent(ctx, e, r.logged[i]); err != nil {
 			return err
 		}
 	}
@@ -110,6 +118,7 @@ func (r *replay) replayEvent(ctx context.Context, e *rowsEvent, logged []change)
 		if !e.cascades {
 			continue
 		}
+		r.steps = r.steps[:0]
 		cascaded, err := r.cascade(ctx, e.table, []change{c})
 		if err != nil {
 			return err
@@ -195,21 +204,53 @@ func (r *replay) changeChildren(k *key, parent change) (changes []change, _ erro
 	if !affected {
 		return nil, err
 	}
+	if !r.visit(step{k, parent.after == nil}) {
+		return nil, errOrder
+	}
 	children, err := r.listChildren(k, value)
 	if err != nil {
 		return nil, err
 	}
 	for _, row := range children {
 		c := k.changeChild(row, parent)
-		if c.after != nil && k.overlaps(c) {
-			return nil, errOverlaps
-		}
-		if err := errors.Join(r.apply(c), r.charge(c.after)); err != nil {
+		if err := cmp.Or(r.apply(c), r.charge(c.after)); err != nil {
 			return nil, err
 		}
 		changes, r.cascaded[k.child] = append(changes, c), append(r.cascaded[k.child], rowimage.Change{Before: c.before, After: c.after})
 	}
 	return changes, nil
+}
+
+// step is the use of a key for a parent's delete or update.
+type step struct {
+	*key
+
+	deleted bool
+}
+
+// affectsOtherKeys reports whether the step updates a column that another key of the child has or refers to.
+func (s step) affectsOtherKeys() bool {
+	if s.deleted && s.onDelete == cascades {
+		return false
+	}
+	updates := func(columns []int) bool {
+		return slices.ContainsFunc(columns, func(i int) bool { return slices.Contains(s.columns, i) })
+	}
+	return slices.ContainsFunc(s.child.parents, func(k *key) bool { return k != s.key && updates(k.columns) }) ||
+		slices.ContainsFunc(s.child.children, func(k *key) bool { return updates(k.referenced) })
+}
+
+// visit adds a step of the current cascade. It returns false if the result may depend on the order of the
+// steps, which InnoDB derives from the parent's indexes and the names of the keys.
+func (r *replay) visit(s step) bool {
+	if slices.Contains(r.steps, s) {
+		return true
+	}
+	conflicts := slices.ContainsFunc(r.steps, func(other step) bool {
+		return other.child == s.child && (s.affectsOtherKeys() || other.affectsOtherKeys())
+	})
+	r.steps = append(r.steps, s)
+	return !conflicts
 }
 
 // listChildren returns the rows that refer to a value now: the view's unchanged ones, and the changed ones.
@@ -312,14 +353,6 @@ func (k *key) changeChild(row []event.Value, parent change) change {
 		}
 	}
 	return c
-}
-
-// overlaps reports whether an update changes a column of another key. The result of the cascade then depends
-// on the order in which InnoDB applies the keys.
-func (k *key) overlaps(c change) bool {
-	return slices.ContainsFunc(k.child.parents, func(other *key) bool {
-		return other != k && slices.ContainsFunc(other.columns, func(i int) bool { return !c.before[i].Same(&c.after[i]) })
-	})
 }
 
 // isString reports whether a column has a collation that decides about equality.

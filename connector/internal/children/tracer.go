@@ -26,7 +26,6 @@ var (
 	errAltered     = problem.New("keyed.interrupted", "DDL has changed a related table")
 	errUnknownRows = problem.New("keyed.partial-rows", "a related table has a change with unknown rows")
 	errOverflow    = problem.New("keyed.too-large", "the related tables have too many changes")
-	errUnknownXA   = problem.New("keyed.interrupted", "an XA branch has committed whose rows were not recorded")
 )
 
 // Config holds the dependencies of a [Tracer].
@@ -67,6 +66,7 @@ type Tracer struct {
 	last event.Position // the end of the last transaction, or zero
 	// xaCommits counts the ends of prepared XA branches. Those before the stream's start count as one.
 	xaCommits uint64
+	sawXA     bool // one of them is real
 	progress  progress
 }
 
@@ -79,6 +79,13 @@ func NewTracer(cfg Config) *Tracer {
 
 // Await waits until the cascades that the stream has passed are in Config.Repairs, or left to a scan.
 func (t *Tracer) Await(ctx context.Context) { t.rounds.Await(ctx) }
+
+// needsViews reports whether a cascade may be traced. Only the stream can compile the families.
+func (t *Tracer) needsViews() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(t.families) > 0 || (t.revision != t.Revision() && t.HasUnloggedCascades())
+}
 
 func (t *Tracer) notify() {
 	select {
@@ -110,8 +117,8 @@ func (t *Tracer) refresh() {
 	t.missing = false
 	for _, f := range t.families {
 		if f.journal == nil {
-			f.journal = newJournal(t.last, t.xaCommits)
 			t.journals++
+			f.journal = newJournal(t.journals, t.last, t.xaCommits)
 			t.notify()
 		}
 	}
@@ -135,6 +142,7 @@ func (t *Tracer) replaceFamilies(families []*family, reason error) {
 		}
 	}
 	t.families, t.tables, t.missing = families, tables, true
+	t.notify()
 }
 
 // dropJournal leaves the unresolved cascades of a family to a scan.
@@ -313,22 +321,23 @@ func (t *Tracer) PrepareBranch(xid string) {
 	t.branches[xid], t.touched, t.inTxn = t.journals, t.touched[:0], false
 }
 
-// ResumeBranch drops the journals if one of them may have missed the branch.
+// ResumeBranch leaves a gap in the journals that began after the branch was prepared.
 func (t *Tracer) ResumeBranch(xid string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.inTxn = true
+	t.inTxn, t.sawXA = true, true
 	t.xaCommits++
-	if journals, known := t.branches[xid]; !known || journals != t.journals {
-		t.dropJournals(errUnknownXA)
-	}
-	delete(t.branches, xid)
 	for _, f := range t.families {
-		if j := f.journal; j != nil && j.prepared[xid] != nil {
+		switch j := f.journal; {
+		case j == nil:
+		case j.number > t.branches[xid]:
+			j.open, t.touched = &txn{gap: true}, append(t.touched, f)
+		case j.prepared[xid] != nil:
 			j.open, t.touched = j.prepared[xid], append(t.touched, f)
 			delete(j.prepared, xid)
 		}
 	}
+	delete(t.branches, xid)
 }
 
 // EndTransaction commits the open transaction to its journals.

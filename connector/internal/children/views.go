@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"time"
 
 	"cdcd/binlog"
 	"cdcd/event"
-	"cdcd/internal/base/mysqlpacket"
 	"cdcd/internal/mark"
 	"cdcd/internal/position/errant"
 	"cdcd/internal/problem/stall"
@@ -42,7 +40,8 @@ type view struct {
 	*source.Server
 
 	low, high event.Position
-	xaCommits uint64 // the value of Tracer.xaCommits whose branches it contains
+	xaCommits uint64    // the value of Tracer.xaCommits whose branches it contains
+	locked    time.Time // since when it has held a metadata lock on MariaDB
 }
 
 // isComparable reports whether [view.contains] can decide about a position.
@@ -88,7 +87,7 @@ func (t *Tracer) Run(ctx context.Context) {
 	task := stall.New(ctx, stall.ForeignKeyCheck, "")
 	for failureDelay := time.Duration(0); ; {
 		var renewal <-chan time.Time
-		if !t.HasUnloggedCascades() {
+		if !t.needsViews() {
 			v.close()
 			t.rounds.Begin()
 			t.rounds.End()
@@ -217,11 +216,11 @@ func (v *viewer) useSpare(ctx context.Context, use func(context.Context, *source
 
 func (v *viewer) open(ctx context.Context) (*view, error) {
 	v.mu.Lock()
-	xaCommits := v.xaCommits
+	xa := v.describeXA()
 	v.mu.Unlock()
 	opened, isMySQL := &view{}, v.cfg.Server.Flavor == event.MySQL
 	err := v.useSpare(ctx, func(ctx context.Context, s *source.Server) (err error) {
-		if opened.xaCommits, err = v.xa.confirm(ctx, s, xaCommits); err != nil {
+		if opened.xaCommits, err = v.xa.confirm(ctx, s, xa); err != nil {
 			return err
 		}
 		if isMySQL {
@@ -233,10 +232,12 @@ func (v *viewer) open(ctx context.Context) (*view, error) {
 		if _, err := s.Query(ctx, "START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY"); err != nil {
 			return err
 		}
-		if opened.high, err = v.queryEnd(ctx, s); err != nil || isMySQL {
+		if isMySQL {
+			opened.high, err = v.queryEnd(ctx, s)
 			return err
 		}
-		opened.low, err = s.SnapshotPosition(ctx)
+		opened.high, err = s.SnapshotPosition(ctx)
+		opened.low = opened.high
 		return err
 	})
 	if err != nil {
@@ -262,10 +263,18 @@ func (v *viewer) resolve(ctx context.Context, limit *event.Position) {
 	defer cancel()
 	batches := v.takeBatches(limit)
 	results := make([]*replay, len(batches))
+	var used int // the batches share the limit, because all are in memory at once
 	for i, b := range batches {
 		if b.err == nil {
-			results[i] = newReplay(&lookup{view: v.current, flavor: v.cfg.Server.Flavor})
-			b.err = results[i].run(ctx, b.txns)
+			results[i], b.err = newReplay(&lookup{view: v.current, flavor: v.cfg.Server.Flavor, used: &used}, b.txns)
+		}
+	}
+	for i, b := range batches {
+		if b.err == nil {
+			b.err = results[i].run(ctx)
+		}
+		if b.err != nil {
+			results[i] = nil
 		}
 	}
 	if v.current != nil {
@@ -295,7 +304,7 @@ func (v *viewer) takeBatches(limit *event.Position) (batches []*batch) {
 	return batches
 }
 
-// finishBatch passes on the claims of a batch. result is nil if the batch had an error from the start.
+// finishBatch passes on the claims of a batch. result is nil if the batch has an error.
 func (v *viewer) finishBatch(b *batch, result *replay) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -327,33 +336,4 @@ func (v *viewer) close() {
 		_ = v.spare.Quit()
 	}
 	v.current, v.spare = nil, nil
-}
-
-// xaWatch finds the XA commits that queries can see. The server logs one before it takes effect, and neither
-// gtid_executed nor the position of a view reliably shows that.
-type xaWatch struct {
-	confirmed, awaited uint64          // values of Tracer.xaCommits
-	prepared           map[string]bool // the branches that each XA RECOVER has listed since awaited was set
-}
-
-// confirm returns the highest value of Tracer.xaCommits whose commits are known to have taken effect.
-func (w *xaWatch) confirm(ctx context.Context, s *source.Server, streamed uint64) (uint64, error) {
-	if w.confirmed == streamed {
-		return w.confirmed, nil
-	}
-	rows, err := s.Query(ctx, "XA RECOVER")
-	if err != nil && !mysqlpacket.IsRejection(err) { // snapshots accept an account without the privilege too
-		return 0, err
-	}
-	listed := map[string]bool{}
-	for _, row := range rows {
-		listed[fmt.Sprint(row)] = true
-	}
-	if maps.DeleteFunc(w.prepared, func(xid string, _ bool) bool { return !listed[xid] }); len(w.prepared) == 0 {
-		w.confirmed, w.awaited, w.prepared = w.awaited, streamed, listed
-	}
-	if len(listed) == 0 {
-		w.confirmed = streamed
-	}
-	return w.confirmed, nil
 }

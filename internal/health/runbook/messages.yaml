@@ -2444,11 +2444,11 @@
         - "the stream has lost its connection, or reads the archive"
         - "DDL has changed a related table"
         - "DDL or a lost connection has followed the cause"
-        - "an XA branch has committed whose rows were not recorded"
+        - "XA RECOVER does not confirm"
         - "the connector has stopped streaming"
         - "a row changed during every attempt"
       remedy: >-
-        Later changes are repaired by key again. If this recurs, check the connector's lag, and `XA RECOVER` for a forgotten branch.
+        Later changes are repaired by key again. If this recurs, check the connector's lag, and `XA RECOVER` for a forgotten branch. Before MySQL 8.0.30, the account needs `XA_RECOVER_ADMIN` if applications use XA.
     - code: keyed.too-large
       match:
         - "the lookups took too long"
@@ -2472,7 +2472,8 @@
         Store the same characters in a child as in its parent, including letter case, accents and trailing spaces.
     - code: keyed.needs-comparison
       match:
-        - "a cascade changes a column that another cascading key shares"
+        - "the result of a cascade depends on the order"
+        - "a key has characters with several codes"
         - "the record key contains no unique key"
         - "a row has several record keys"
         - "a transform drops a changed row"

@@ -23,6 +23,7 @@ import (
 const (
 	childrenPerParent = 10
 	changesPerSecond  = 1000
+	changesPerCommit  = 5
 )
 
 // cascadeLoad deletes parents of a large table that also has other changes. The connector reads a replica of MySQL.
@@ -73,9 +74,12 @@ func (l *cascadeLoad) change(ctx context.Context, spared int) {
 	for range writers {
 		running.Go(func() {
 			for ctx.Err() == nil {
-				time.Sleep(time.Until(began.Add(time.Duration(l.changes.Add(1)) * time.Second / changesPerSecond))) //nolint:forbidigo // the rate is the input
-				id := rand.IntN(childrenPerParent)*parents + spared + rand.IntN(parents-spared)
-				if _, err := db.ExecContext(ctx, fmt.Sprintf("UPDATE %s.children SET n = n + 1 WHERE id = %d", l.db, id)); err != nil && ctx.Err() == nil {
+				time.Sleep(time.Until(began.Add(time.Duration(l.changes.Add(changesPerCommit)) * time.Second / changesPerSecond))) //nolint:forbidigo // the rate is the input
+				ids := make([]string, changesPerCommit)
+				for i := range ids {
+					ids[i] = strconv.Itoa(rand.IntN(childrenPerParent)*parents + spared + rand.IntN(parents-spared))
+				}
+				if _, err := db.ExecContext(ctx, fmt.Sprintf("UPDATE %s.children SET n = n + 1 WHERE id IN (%s)", l.db, strings.Join(ids, ","))); err != nil && ctx.Err() == nil {
 					l.t.Error(err)
 					return
 				}
@@ -112,6 +116,12 @@ func (l *cascadeLoad) countRead() int {
 	return n
 }
 
+func (l *cascadeLoad) awaitReplica() {
+	if l.server != l.primary {
+		l.server.CatchUp(l.t, l.primary)
+	}
+}
+
 func (l *cascadeLoad) deleteParent(id int) time.Time {
 	_, err := l.primary.DB(l.t).ExecContext(l.t.Context(), fmt.Sprintf("DELETE FROM %s.parents WHERE id = %d", l.db, id))
 	check(l.t, err)
@@ -127,9 +137,7 @@ func TestCascade_LargeTableUnderLoad(t *testing.T) {
 			l := startCascadeLoad(t, version, daemontest.Setting(t, "CDCD_CASCADE_CHILDREN", 1_000_000))
 			topic, keys := l.topic(l.name, "children"), func() float64 { return l.Metric("cdcd_repaired_keys_total") }
 			l.deleteParent(-1)
-			if l.server != l.primary {
-				l.server.CatchUp(t, l.primary)
-			}
+			l.awaitReplica()
 			l.awaitCommit(l.name)
 			if l.AwaitMarks(l.name); keys() != 0 {
 				t.Errorf("a parent without children has %v repaired keys", keys())
@@ -180,9 +188,7 @@ func TestCascade_LargeTableUnderLoad(t *testing.T) {
 				time.Sleep(time.Duration(i*i) * time.Millisecond / 4) //nolint:forbidigo // the delay is the input
 				began := time.Now()
 				l.primary.Exec(t, fmt.Sprintf("ALTER TABLE %s.children ADD c%d INT, ALGORITHM=INSTANT", l.db, i))
-				if l.server != l.primary {
-					l.server.CatchUp(t, l.primary)
-				}
+				l.awaitReplica()
 				slowest = max(slowest, time.Since(began)) //nolint:forbidigo // a measurement
 			}
 			if t.Logf("the slowest of %d ALTER TABLE statements took %s", alters, slowest); slowest >= time.Second {

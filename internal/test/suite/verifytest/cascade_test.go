@@ -1,6 +1,7 @@
 package verifytest
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -203,6 +204,10 @@ func TestCascade_RecordsAndDoubts(t *testing.T) {
 			}
 			create("accent", "COLLATE utf8mb4_general_ci")
 			create("exact", "CHARSET latin1")
+			r.exec("CREATE TABLE x_top (id INT PRIMARY KEY, u INT UNIQUE)", "CREATE TABLE x_middle (id INT PRIMARY KEY, a INT UNIQUE, b INT, "+
+				"CONSTRAINT k1 FOREIGN KEY (a) REFERENCES x_top (u) ON DELETE SET NULL, CONSTRAINT k2 FOREIGN KEY (b) REFERENCES x_top (id) ON DELETE CASCADE)",
+				"CREATE TABLE diamond (id INT PRIMARY KEY, a INT, FOREIGN KEY (a) REFERENCES x_middle (a) ON DELETE CASCADE ON UPDATE CASCADE)",
+				"INSERT INTO x_top VALUES (1, 1)", "INSERT INTO x_middle VALUES (1, 1, 1)", "INSERT INTO diamond VALUES (1, 1)")
 			r.startLookups(map[string]string{"table.exclude.list": r.db + `\.x_.*`, "topic.creation.default.partitions": "1", "column.mask.with.3.chars": `.*\.note`})
 
 			run("exact", "DELETE FROM $p WHERE id = 'childless'", "BEGIN", "INSERT INTO $c VALUES (4, 'é', '')", "DELETE FROM $c WHERE id = 2", "DELETE FROM $p WHERE id = 'a'", "COMMIT")
@@ -216,8 +221,9 @@ func TestCascade_RecordsAndDoubts(t *testing.T) {
 			for child, statements := range doubts {
 				run(child, statements...)
 			}
+			r.exec("DELETE FROM x_top")
 			r.awaitCommit(r.name)
-			r.AwaitMarks(r.name, append(marks, "accent cascade")...)
+			r.AwaitMarks(r.name, append(marks, "accent cascade", "diamond cascade")...)
 			r.verify("--marked", "--repair", "--yes").want(verify.ExitEqual)
 			if strings.Contains(r.Log.String(), "confidential") {
 				t.Errorf("the log has a row value:\n%s", r.Log.String())
@@ -293,4 +299,77 @@ func TestCascade_Types(t *testing.T) {
 			r.wantOldRows(r.topic(r.name, "vals"), values, false)
 		})
 	}
+}
+
+func TestCascade_XABranchAcrossRestart(t *testing.T) {
+	t.Parallel()
+	r := newCascadeFixture(t, mysqltest.MariaDB1011)
+	for _, parent := range []string{"x_p", "p"} {
+		r.exec("CREATE TABLE "+parent+" (id INT PRIMARY KEY)", "INSERT INTO "+parent+" VALUES (1)",
+			fmt.Sprintf("CREATE TABLE c_%s (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES %[1]s (id) ON DELETE CASCADE)", parent), "INSERT INTO c_"+parent+" VALUES (1)")
+	}
+	name := r.addConnector("a", map[string]string{"table.exclude.list": r.db + `\.x_p`})
+	r.start()
+	for _, parent := range []string{"x_p", "p"} {
+		r.exec("XA START '"+parent+"'", "DELETE FROM "+parent, "XA END '"+parent+"'", "XA PREPARE '"+parent+"'")
+	}
+	r.awaitCommit(name)
+	r.Kill()
+	r.start()
+	r.awaitCommit(name)
+	r.verify("--marked").want(verify.ExitEqual)
+	r.AwaitMarks(name)
+	r.exec("XA COMMIT 'x_p'", "XA COMMIT 'p'")
+	r.AwaitMarks(name, "c_x_p cascade", "c_p cascade")
+}
+
+func TestCascade_BesidePreparedBranches(t *testing.T) {
+	t.Parallel()
+	r := newCascadeFixture(t, mysqltest.MariaDB1011)
+	r.exec("CREATE TABLE x_other (id INT PRIMARY KEY)", "CREATE TABLE p (id INT PRIMARY KEY)", "INSERT INTO p VALUES (1)",
+		"CREATE TABLE c (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES p (id) ON DELETE CASCADE)", "INSERT INTO c VALUES (1)")
+	r.startLookups(map[string]string{"table.exclude.list": r.db + `\.x_.*`})
+	prepare := func(id int) {
+		xid := fmt.Sprintf(" 'branch', '%d', 7", id)
+		r.exec("XA START"+xid, fmt.Sprintf("INSERT INTO x_other VALUES (%d)", id), "XA END"+xid, "XA PREPARE"+xid)
+	}
+	commit := func(id int) { // the server detaches a branch shortly after its session has ended
+		r.Until(time.Minute, "the branch commits", func() bool {
+			_, err := r.server.DB(t).ExecContext(t.Context(), fmt.Sprintf("XA COMMIT 'branch', '%d', 7", id))
+			return err == nil
+		})
+	}
+	prepare(0)
+	r.exec("ALTER TABLE c COMMENT 'a new journal'")
+	prepare(1)
+	prepare(2) // stays prepared
+	commit(0)
+	r.awaitNewView()
+	commit(1)
+	r.exec("DELETE FROM p")
+	r.wantRepairedByKey()
+	commit(2)
+}
+
+func TestCascade_ScanEndsMarkDuringLookups(t *testing.T) {
+	t.Parallel()
+	r := newCascadeFixture(t, mysqltest.MariaDB1011)
+	r.exec("CREATE TABLE x_p (id INT PRIMARY KEY)", "INSERT INTO x_p VALUES (1), (2)",
+		"CREATE TABLE c (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES x_p (id) ON DELETE CASCADE)", "INSERT INTO c VALUES (1), (2)")
+	r.startLookups(map[string]string{"table.exclude.list": r.db + `\.x_.*`})
+	r.exec("SET binlog_row_image = MINIMAL, binlog_format = STATEMENT", "DELETE FROM x_p WHERE id = 1")
+	r.awaitNewView()
+	r.AwaitMarks(r.name, "c cascade")
+	ctx, cancel := context.WithCancel(t.Context())
+	var writer sync.WaitGroup
+	writer.Go(func() {
+		for tick := time.Tick(2 * time.Millisecond); ctx.Err() == nil; <-tick {
+			r.exec("INSERT INTO x_p VALUES (3)", "DELETE FROM x_p WHERE id = 3")
+		}
+	})
+	c := r.verify("--repair", "--yes")
+	cancel()
+	writer.Wait()
+	c.want(verify.ExitEqual)
+	r.AwaitMarks(r.name)
 }
