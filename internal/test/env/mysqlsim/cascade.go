@@ -25,7 +25,10 @@ func (s *Session) enforceForeignKeys(t *table, c eventlog.Change) []eventlog.Cha
 			cascaded = append(cascaded, s.cascade(t, k, c)...)
 		}
 	}
-	return append(catalog.Choose(t.dialect, cascaded, nil), c)
+	if !s.server.config.LogsCascades {
+		cascaded = nil
+	}
+	return append(cascaded, c)
 }
 
 func (s *Session) requireParents(child *table, row catalog.Row) {
@@ -82,11 +85,12 @@ func (t *table) setKey(row catalog.Row, other *table, from catalog.Row) catalog.
 	return row
 }
 
-// mapTables returns t and the tables to which a change like c can cascade. Both flavors log their table maps.
+// mapTables returns t and the tables to which a change like c can cascade. The binlog has their table maps,
+// except with native foreign keys.
 func (s *Session) mapTables(t *table, c eventlog.Change) []eventlog.Table {
 	tables := []eventlog.Table{{Name: t.name, ID: t.id, Definition: t.Table}}
 	for _, k := range s.server.references(t.name) {
-		if c.Before != nil && k.cascades(c) && (t.dialect.MariaDB || s.checksForeignKeys()) {
+		if c.Before != nil && k.cascades(c) && (t.dialect.MariaDB || (s.server.config.LogsCascades && s.checksForeignKeys())) {
 			tables = append(tables, s.mapTables(s.server.tables[k.child], c)...)
 		}
 	}

@@ -55,7 +55,7 @@ func (s *Session) replayRows(logged eventlog.Statement) {
 		t := s.openTable(c.Table, lockWrite, forTransaction)
 		t.checkTypes(logged.Table(c.Table).Definition)
 		c = s.replayChange(t, c)
-		if t.dialect.MariaDB { // MySQL has logged the cascaded changes
+		if !s.server.config.LogsCascades { // otherwise the source has logged the cascaded changes
 			s.enforceForeignKeys(t, c)
 		}
 		if !slices.Equal(c.Before, c.After) {

@@ -25,6 +25,8 @@ type Options struct {
 	// Only the simulated server supports these options.
 	TLS *tls.Config      // offers TLS, over which any password is accepted
 	Now func() time.Time // the result of SQL's time functions; defaults to the start of the statement
+	// NativeForeignKeys sets innodb_native_foreign_keys, with which MySQL does not log cascades.
+	NativeForeignKeys bool
 }
 
 // Server is a simulated server. Its methods may be called concurrently, except Follow, Restore and
@@ -70,7 +72,7 @@ type Server struct {
 func Start(l net.Listener, o Options) *Server {
 	d := catalog.Dialect{MariaDB: o.Flavor == event.MariaDB}
 	s := &Server{
-		config:  eventlog.Config{Dialect: d, ServerID: cmp.Or(o.ServerID, 1), GTIDs: o.GTIDs || d.MariaDB, FullMetadata: o.FullMetadata},
+		config:  eventlog.Config{Dialect: d, ServerID: cmp.Or(o.ServerID, 1), GTIDs: o.GTIDs || d.MariaDB, FullMetadata: o.FullMetadata, LogsCascades: !d.MariaDB && !o.NativeForeignKeys},
 		dialect: d, onError: o.OnError, listener: l, tls: o.TLS, now: o.Now, lastConnectionID: 1_000_000,
 		sessions: map[uint32]*Session{}, parsed: map[string][]syntax.Statement{},
 		databases: map[string]catalog.Charset{}, tables: map[catalog.Name]*table{},

@@ -78,10 +78,11 @@ func (s *Server) defineCommonVariables() {
 }
 
 func (s *Server) defineMySQLVariables() {
+	s.define(variable{absent: s.dialect.MariaDB, settable: true}, map[string]any{"max_execution_time": 0}) // no effect
 	s.define(variable{absent: s.dialect.MariaDB}, map[string]any{
 		"server_uuid": eventlog.ServerUUID(s.config.ServerID).String(), "gtid_mode": formatSwitch(s.config.GTIDs),
 		"log_replica_updates": true, "binlog_rows_query_log_events": true, "binlog_expire_logs_auto_purge": true, "partial_revokes": false,
-		"super_read_only": false, "innodb_native_foreign_keys": false, "max_execution_time": 0,
+		"super_read_only": false, "innodb_native_foreign_keys": !s.config.LogsCascades,
 		"show_gipk_in_create_table_and_information_schema": true, "show_create_table_verbosity": false,
 		"information_schema_stats_expiry": 0, // the statistics are never cached
 
@@ -92,10 +93,11 @@ func (s *Server) defineMySQLVariables() {
 }
 
 func (s *Server) defineMariaDBVariables() {
+	s.define(variable{absent: !s.dialect.MariaDB, settable: true}, map[string]any{"max_statement_time": 0}) // no effect
 	s.define(variable{absent: !s.dialect.MariaDB}, map[string]any{
 		"gtid_domain_id": 0, "gtid_strict_mode": false, "wsrep_on": false, "wsrep_gtid_mode": false, "wsrep_gtid_domain_id": 0,
 		"binlog_annotate_row_events": true, "expire_logs_days": "0.000000", "secure_timestamp": "NO",
-		"system_versioning_asof": "DEFAULT", "max_statement_time": 0,
+		"system_versioning_asof":   "DEFAULT",
 		"idle_transaction_timeout": 0, "idle_readonly_transaction_timeout": 0, "idle_write_transaction_timeout": 0,
 
 		"gtid_binlog_pos":   func() string { return s.log.State().List.Last().String() },

@@ -18,6 +18,7 @@ type Config struct {
 	catalog.Dialect
 	ServerID            uint32
 	GTIDs, FullMetadata bool
+	LogsCascades        bool // MySQL without native foreign keys
 }
 
 // File is a binlog file.

@@ -52,7 +52,10 @@ func (e *encoder) rowsEvent(s Statement, t Table, rows []byte, last bool) *Event
 	} else if c.After == nil {
 		name, kind, images = "Delete_rows", replication.DELETE_ROWS_EVENTv2, images[:1]
 	}
-	info, flags := "table_id: "+strconv.Itoa(t.ID), catalog.Choose(e.Dialect, sqlForeignKeys, 0)
+	info, flags := "table_id: "+strconv.Itoa(t.ID), 0
+	if e.LogsCascades {
+		flags = sqlForeignKeys
+	}
 	if s.SkipsForeignKeys || t.Name != s.Tables[0].Name {
 		flags |= noForeignKeyChecks
 	}
