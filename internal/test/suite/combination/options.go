@@ -95,6 +95,7 @@ func independentOptions() []independentOption {
 		{percent: 5, template: "database.hostname=a:3306,b:3307; cdcd.failover.timeout.ms=<500|5000>; cdcd.failover.stall.ms=<1000|30000>"},
 		{percent: 5, template: "driver.wrapperPlugins=iam; driver.iamRegion=<|eu-west-1>"},
 		{percent: 10, template: "cdcd.repair.mode=auto; cdcd.repair.max.writes=<0|50%>; cdcd.repair.explained.deletes=<limit|allow>"},
+		{percent: 10, template: "cdcd.repair.cascades=lookup; cdcd.repair.mode=<|auto>"},
 		{percent: 10, template: "cdcd.repair.max.deletes=<0|25|100%>"},
 		{percent: 10, template: "cdcd.verify.interval.ms=<1000|86400000>"},
 		{percent: 10, template: "cdcd.commit.interval.ms=<0|500>"},
