@@ -45,7 +45,7 @@ func TestAgreement(t *testing.T) {
 func compareBackends(t *testing.T, s scenario, servers backend) {
 	t.Helper()
 	const attempts = 10
-	s.settings = must(s.settings.with("visibility=0s")) // a real server has no such setting
+	s.settings = must(s.settings.with("visibility=0s", "native-keys=off")) // the bridge cannot set them
 	want := runWatched(t, s, servers)
 	if len(want.violations) > 0 {
 		t.Fatalf("the scenario fails on the real server:\n%s\n%s", s, describe(want))

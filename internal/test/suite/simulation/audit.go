@@ -138,7 +138,7 @@ func (a topicAudit) judge(id int64, c rowCheck) (sources []string, violations []
 }
 
 func auditTopic(w *world, topic, table string) string {
-	if mayRepair(w) && w.ledger.mayLackChanges(table, topic) { // the stream may correct a key first
+	if (mayRepair(w) || mayLookUp(w)) && w.ledger.mayLackChanges(table, topic) { // the stream may correct a key first
 		w.ledger.declare(damage{source: "repair", defects: reread, evidence: byNothing, topic: topic})
 	}
 	a, checks, verdict := newTopicAudit(w, topic, table), rowChecks(w, topic, table), topicEqual
@@ -148,6 +148,9 @@ func auditTopic(w *world, topic, table string) string {
 	for _, id := range slices.Sorted(maps.Keys(checks)) {
 		c := checks[id]
 		auditRecords(w, topic, id, c)
+		for mayLookUp(w) && len(c.records) > 0 && c.records[0].isRepairDelete() { // a lookup also deletes a key that never had a record
+			c.records = c.records[1:]
+		}
 		if c.compareLast() != nil {
 			verdict = topicDamaged
 		}

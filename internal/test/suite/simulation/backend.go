@@ -27,6 +27,7 @@ type controls interface {
 type server interface {
 	controls
 	connect() session
+	setRowsDelay(time.Duration) (supported bool)
 	follow(source server) // nil ends replication
 	backUp() (restore func(to server, physical bool))
 }
@@ -53,6 +54,14 @@ type adapter[S typedServer[S, C, B], C session, B any] struct {
 }
 
 func (a adapter[S, C, B]) connect() session { return a.typed.Session() }
+
+func (a adapter[S, C, B]) setRowsDelay(d time.Duration) bool {
+	simulated, ok := a.controls.(*mysqlsim.Server)
+	if ok {
+		simulated.SetRowsDelay(d)
+	}
+	return ok
+}
 
 func (a adapter[S, C, B]) follow(source server) { a.typed.Follow(a.unwrap(source)) }
 

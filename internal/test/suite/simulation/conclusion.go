@@ -36,6 +36,7 @@ func conclude(w *world) {
 	repairTopics(w)
 	auditNeeded(w, settled)
 	writeStrictly(w)
+	cascadeStrictly(w)
 }
 
 // followSteps does what the marks print before their commands. It reports whether the connector has caught up.

@@ -36,6 +36,7 @@ func startDatabase(start backend, network *simnet.Network, s settings, onError f
 		i := len(d.servers)
 		d.servers = append(d.servers, start(must(network.Listen("tcp", serverAddress(i))), mysqlsim.Options{
 			Flavor: d.flavor, GTIDs: d.gtids, FullMetadata: s["metadata"] == "full", ServerID: uint32(i + 1), OnError: onError,
+			NativeForeignKeys: !s.logsCascades(),
 		}))
 		d.servers[i].SetCommitDelay(must(time.ParseDuration(s["visibility"])))
 		return d.servers[i]

@@ -21,6 +21,7 @@ func expectations() []action {
 	return []action{
 		{name: "settle", run: func(w *world, _ arguments) { settle(w) }},
 		{name: "expect-equal", args: []argument{anyTable()}, run: expectEqual},
+		{name: "expect-views", args: []argument{numberBelow(2)}, run: expectViews},
 		{name: "await-partial", args: []argument{anyTable()}, run: awaitPartial},
 		{name: "expect-partial", args: []argument{anyTable()}, run: expectPartial},
 		{name: "expect-read-once", args: []argument{anyTable()}, run: expectReadOnce},

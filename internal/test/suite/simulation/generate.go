@@ -102,7 +102,10 @@ func drawSettings(r *rand.Rand) settings {
 			}
 		}
 		if s.level() < offsets.Level5 {
-			s["exclude-helpers"], s["explained-deletes"], s["max-writes"] = "off", "off", "default"
+			s["exclude-helpers"], s["explained-deletes"], s["max-writes"], s["lookup"] = "off", "off", "default", "off"
+		}
+		if s.isOn("lookup") && r.IntN(5) > 0 {
+			s["foreign-key"], s["native-keys"] = "on", "on"
 		}
 		if s.validate() == nil {
 			return s

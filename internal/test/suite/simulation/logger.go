@@ -14,6 +14,7 @@ type entry struct {
 	message string
 	fields  map[string]any
 	text    string // the message with its fields
+	isDebug bool
 }
 
 func newEntry(message string, fields ...zap.Field) entry {
@@ -26,7 +27,7 @@ func newEntry(message string, fields ...zap.Field) entry {
 			fmt.Fprintf(&text, " %s=%v", f.Key, encoder.Fields[f.Key])
 		}
 	}
-	return entry{message, encoder.Fields, text.String()}
+	return entry{message: message, fields: encoder.Fields, text: text.String()}
 }
 
 // field returns the text of a field, or "".
@@ -37,9 +38,10 @@ func (e entry) field(name string) string {
 	return ""
 }
 
-// newLogger returns a logger that passes each message of the default level to a function.
+// newLogger returns a logger that passes each message of the default level to a function. It adds the
+// debug message of a mark that is repaired by key.
 func newLogger(receive func(entry)) *zap.Logger {
-	return zap.New(logCore{LevelEnabler: zap.InfoLevel, receive: receive})
+	return zap.New(logCore{LevelEnabler: zap.DebugLevel, receive: receive})
 }
 
 type logCore struct {
@@ -54,7 +56,7 @@ func (c logCore) With(fields []zap.Field) zapcore.Core {
 }
 
 func (c logCore) Check(e zapcore.Entry, checked *zapcore.CheckedEntry) *zapcore.CheckedEntry {
-	if c.Enabled(e.Level) {
+	if e.Level >= zap.InfoLevel || e.Message == markedMessage {
 		return checked.AddCore(e, c)
 	}
 	return checked
@@ -64,7 +66,9 @@ func (c logCore) Write(e zapcore.Entry, fields []zap.Field) error {
 	if e.LoggerName != "" {
 		e.Message = e.LoggerName + ": " + e.Message
 	}
-	c.receive(newEntry(e.Message, slices.Concat(c.fields, fields)...))
+	logged := newEntry(e.Message, slices.Concat(c.fields, fields)...)
+	logged.isDebug = e.Level == zap.DebugLevel
+	c.receive(logged)
 	return nil
 }
 

@@ -37,6 +37,7 @@ type node struct {
 	manager  *connector.Manager
 	verifier *auto.Node
 	crashed  atomic.Bool
+	views    atomic.Int32 // the open read views for cascades
 
 	archiveConfig atomic.Pointer[archiver.Config]
 	stopArchiver  context.CancelFunc // nil unless the archiver runs
@@ -69,7 +70,7 @@ func (n *node) dialDatabase(ctx context.Context, network, address string) (net.C
 	if err != nil {
 		return nil, err
 	}
-	return watchedConn{conn, n.cluster.observer.repairs.reads}, nil
+	return watchedConn{&viewConn{Conn: conn, node: n}, n.cluster.observer.repairs.reads}, nil
 }
 
 func (n *node) buildConnector(ctx context.Context, j connector.Job) (*connector.Connector, error) {

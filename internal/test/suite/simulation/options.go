@@ -55,7 +55,9 @@ func environmentOptions() []option {
 		{"protocol", false, []value{{name: "default", weight: 1}, {name: "classic", props: property.Map{"cdcd.transaction.protocol": "classic"}}}},
 		{"batches", false, []value{{name: "default", weight: 1}, {name: "small", props: property.Map{"producer.override.batch.size": "1024"}}}},
 		{"level", false, []value{{name: "5", weight: 7}, {name: "4", weight: 2}, {name: "3", weight: 1}, {name: "2", weight: 1}, {name: "1", weight: 1}}},
-		{"foreign-key", false, []value{{name: "off", weight: 5}, {name: "on", weight: 1, favors: []string{"cascade-delete", "cascade-update"}}}},
+		{"foreign-key", false, []value{{name: "off", weight: 5}, {name: "on", weight: 1, favors: []string{"cascade-delete", "cascade-update", "cascade-chain"}}}},
+		// MySQL does not log cascades either.
+		{"native-keys", false, []value{{name: "off", weight: 1}, {name: "on", weight: 1}}},
 		{"delivery", true, []value{
 			{name: "exactly-once", weight: 7},
 			{name: "at-least-once", weight: 3, props: property.Map{"exactly.once.support": "disabled"}},
@@ -153,6 +155,7 @@ func repairOptions() []option {
 	}
 	return []option{
 		toggle("auto-repair", 33, property.Map{"cdcd.repair.mode": "auto"}, "busy-repair", "await-run"),
+		toggle("lookup", 25, property.Map{"cdcd.repair.cascades": "lookup"}, "cascade-chain", "cascade-churn"),
 		toggle("schedule", 10, property.Map{"cdcd.verify.interval.ms": fmt.Sprint(verifyInterval.Milliseconds())}, "hidden-write", "await-run"),
 		limit("deletes"), limit("writes"),
 		toggle("explained-deletes", 30, property.Map{"cdcd.repair.explained.deletes": "allow"}, "truncate"),

@@ -19,10 +19,10 @@ const (
 
 // auditRepairs lets the automatic repairs finish, and checks all repairs of the daemon.
 func auditRepairs(w *world) {
-	if !mayRepair(w) {
+	if !mayRepair(w) && !mayLookUp(w) {
 		return
 	}
-	if settled := time.Now(); finishRepairs(w, settled) && w.cluster.settings.isOn("auto-repair") {
+	if settled := time.Now(); mayRepair(w) && finishRepairs(w, settled) && w.cluster.settings.isOn("auto-repair") {
 		for _, v := range listVerifications(w).Outputs {
 			auditRepaired(w, v, settled)
 		}
@@ -36,6 +36,11 @@ func auditRepairs(w *world) {
 // mayRepair reports whether the daemon has had a reason to repair.
 func mayRepair(w *world) bool {
 	return w.trace.hasCause([]string{"verification-requested", "auto-repair=on"})
+}
+
+// mayLookUp reports whether the daemon may have repaired a cascade by key.
+func mayLookUp(w *world) bool {
+	return w.trace.occurred("option", "lookup=on") && w.trace.occurred("effect", "cascade")
 }
 
 // finishRepairs approves each repair that waits, until none is due. With a schedule, it also waits for a
@@ -113,6 +118,9 @@ func auditDeletes(w *world, topic, table string) {
 	if w.trace.occurred("option", "explained-deletes=on") {                                      // those deletes need no approval
 		clusters := 1 + w.trace.times("action", "switch-kafka") // a copy may lack the deletes of its source
 		limit += int64(keyRange * clusters * w.ledger.countTouches(table, "truncate"))
+	}
+	if mayLookUp(w) && w.ledger.wasTouched(table, []string{"cascade"}) { // each removes one key, which counts toward no limit
+		limit += int64(w.trace.times("effect", "cascade"))
 	}
 	if approved := w.repairs.approvedDeletes(topic); isLimited && total > limit+approved {
 		w.trace.violate("too many deletes", "repairs deleted %d keys of topic %s, with a limit of %d and %d approved", total, topic, limit, approved)

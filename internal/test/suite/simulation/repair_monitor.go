@@ -60,8 +60,19 @@ func waitReasons() []string {
 // onLog receives the messages of a node that uses the given raft and settings.
 func (m *repairMonitor) onLog(ctx context.Context, e entry, r *raft, s settings) {
 	switch e.message {
+	case markedMessage:
+		if e.isDebug {
+			m.trace.count("by key", "claimed "+e.field("reason"))
+		}
 	case "repaired keys":
+		if !m.manual.Load() && !s.verifies() && !m.trace.occurred("effect", "verification-requested") {
+			m.trace.count("by key", "repaired without a run")
+		}
 		m.onRepair(ctx, e, r, s)
+	case fallbackMessage:
+		m.trace.count("by key", "fallback")
+		reason, _, _ := strings.Cut(e.field("error"), ":")
+		m.trace.count("by key", "fallback: "+reason)
 	case "verified a topic", "a verification failed":
 		outcome := e.field("outcome")
 		if outcome == "" {

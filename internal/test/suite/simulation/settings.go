@@ -92,6 +92,13 @@ func (s settings) hasSignalTable() bool    { return s.isOn("signal-table") || s.
 func (s settings) level() offsets.Level    { return offsets.Level(must(strconv.Atoi(s["level"]))) }
 func (s settings) verifies() bool          { return s.isOn("auto-repair") || s.isOn("schedule") }
 
+func (s settings) logsCascades() bool { return s["server"] != "mariadb" && !s.isOn("native-keys") }
+
+// looksUpCascades reports whether the connector may keep read views.
+func (s settings) looksUpCascades() bool {
+	return s.isOn("lookup") && s.isOn("foreign-key") && !s.logsCascades() && s.hasGTIDs() && !s.isOn("sources")
+}
+
 // isFiltered reports whether the transform Filter applies to a topic.
 func (s settings) isFiltered(topic string) bool {
 	props := s.properties()

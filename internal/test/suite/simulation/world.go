@@ -107,6 +107,7 @@ func (w *world) play(steps []step) {
 	for _, s := range steps {
 		virtual.Sleep(s.wait)
 		synctest.Wait()
+		checkIdleViews(w)
 		if a, _ := findAction(s.action); a.appliesTo(w.cluster.settings) {
 			w.trace.printf("STEP %s", s)
 			w.trace.count("action", a.name)
