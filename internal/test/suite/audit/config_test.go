@@ -80,7 +80,7 @@ func listDebeziumDefaults(r *run) map[string]string {
 }
 
 // newProperties are those that release 0.4 lacks.
-var newProperties = []string{"cdcd.helper.tables", "cdcd.repair.max.writes", "cdcd.repair.explained.deletes", "cdcd.table.failure.handling.mode"}
+var newProperties = []string{"cdcd.helper.tables", "cdcd.repair.max.writes", "cdcd.repair.explained.deletes", "cdcd.table.failure.handling.mode", "cdcd.repair.cascades"}
 
 func (c *configuration) set(assignment string) {
 	if name, value, _ := strings.Cut(assignment, "="); !c.isOld || !slices.Contains(newProperties, name) {

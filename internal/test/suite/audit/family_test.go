@@ -82,7 +82,7 @@ func (f *family) apply(step scenario.Step) error {
 		f.excluded = step.Text == "false"
 	case scenario.Key:
 		f.keys[table] = strings.Split(rest, ",")
-	case scenario.Set, scenario.Kill, scenario.Repair:
+	case scenario.Set, scenario.Kill, scenario.Pause, scenario.Repair:
 		r.apply(step)
 	}
 	return nil

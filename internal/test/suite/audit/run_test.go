@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/kafkatest"
@@ -29,9 +30,13 @@ type run struct {
 
 	// The steps of a round set these fields.
 	killed    bool
+	paused    bool
 	repair    string
 	snapshots []string
 }
+
+// viewDelay exceeds the time in which a connector that has caught up opens a usable read view.
+const viewDelay = 400 * time.Millisecond
 
 var connectorSerial atomic.Int32
 
@@ -63,6 +68,7 @@ func (r *run) listActive() []*family {
 }
 
 func (r *run) playRound(round workload.Round) {
+	logged := len(r.connector.node.Log.String())
 	r.playSteps(round)
 	if r.config == nil {
 		r.config = newConfiguration(r)
@@ -72,6 +78,7 @@ func (r *run) playRound(round workload.Round) {
 		r.connector.runCommand("cdcd snapshot " + r.connector.name + " " + strings.Join(r.snapshots, " "))
 	}
 	marked := r.check(streaming)
+	r.tally.countKeyed(r.connector.node.Log.String()[logged:])
 	if marked && r.repair != scenario.Manually {
 		r.repairAutomatically()
 		marked = r.check(automatic)
@@ -80,7 +87,7 @@ func (r *run) playRound(round workload.Round) {
 		r.runRemedies()
 		r.check(remedies)
 	}
-	r.repair, r.snapshots = "", nil
+	r.repair, r.snapshots, r.paused = "", nil, false
 }
 
 func (r *run) playSteps(round workload.Round) {
@@ -108,6 +115,11 @@ func (r *run) apply(step scenario.Step) {
 	case scenario.Kill:
 		r.connector.node.Kill()
 		r.killed = true
+	case scenario.Pause:
+		if !r.paused && !r.killed {
+			time.Sleep(viewDelay) //nolint:forbidigo // cdcd does not report its views
+		}
+		r.paused = true
 	case scenario.Repair:
 		r.repair = step.Text
 	}

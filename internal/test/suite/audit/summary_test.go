@@ -3,6 +3,7 @@ package audit
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -46,6 +47,25 @@ func (y *tally) countComparisons(o observation, compared map[string]oracle.Compa
 		}
 	}
 }
+
+var fallbackReason = regexp.MustCompile(`cannot repair a topic by key.*"error": ?"(?:table \S+ )?([^":,]*)`)
+
+// countKeyed reads the log of a streaming phase, which usually ends before a scan starts.
+func (y *tally) countKeyed(log string) {
+	for line := range strings.Lines(log) {
+		switch reason := fallbackReason.FindStringSubmatch(line); {
+		case reason != nil:
+			y.count("fallbacks to a scan", reason[1])
+		case strings.Contains(line, "repaired keys") && relativeTable.MatchString(line):
+			y.count("repairs by key", "of looked-up children")
+		case strings.Contains(line, "repaired keys"):
+			y.count("repairs by key", "of other tables")
+		}
+	}
+}
+
+// relativeTable matches the tables that only cascades damage.
+var relativeTable = regexp.MustCompile(`\.(posts|notes|items)\b`)
 
 // saveFailure writes a file for a failure, and returns its path.
 func saveFailure(t *testing.T, name, text string) string {

@@ -53,6 +53,7 @@ const (
 const (
 	Set    Verb = "set"    // PROPERTY=VALUE
 	Kill   Verb = "kill"   // kills the node, which starts again after the round's steps
+	Pause  Verb = "pause"  // waits for a read view, once in a round, so that the next cascades are looked up
 	Repair Verb = "repair" // how the round's repairs start; by default, a request skips the daemon's delay
 )
 
@@ -63,7 +64,7 @@ const (
 	Interrupted = "interrupted" // by a request, which a kill follows
 )
 
-var verbs = []Verb{Session, SQL, Percona, Expire, Snapshot, Hide, Capture, Key, Set, Kill, Repair}
+var verbs = []Verb{Session, SQL, Percona, Expire, Snapshot, Hide, Capture, Key, Set, Kill, Pause, Repair}
 
 // Step is one action.
 type Step struct {

@@ -40,12 +40,18 @@ type Generator struct {
 	expires  bool // retention deletes records
 	excluded bool // the family is not in the table list
 	serial   int
+
+	hasRelatives bool // see playRelatives
+	nextChange   int  // an index in relativeChanges
 }
 
 // New returns a generator that calls count for everything that it draws or avoids.
 func New(seed uint64, f Family, s scenario.Settings, switches known.Switches, count func(group, name string)) *Generator {
 	maria := strings.HasPrefix(string(s.Server), "MariaDB")
-	return &Generator{Generator: sqlgen.New(seed, maria), family: f, settings: s, switches: switches, count: count, reached: map[string]int{}}
+	return &Generator{
+		Generator: sqlgen.New(seed, maria), family: f, settings: s, switches: switches, count: count, reached: map[string]int{},
+		hasRelatives: seed%relativesPeriod == relativesPeriod-1,
+	}
 }
 
 // move returns nil if it does not apply to the table.
@@ -83,6 +89,10 @@ func propose(e effect, steps ...scenario.Step) *proposal { return &proposal{step
 // Play runs the family's steps of one round: expiries and ordinary writes, and then one move.
 func (g *Generator) Play(r Round) {
 	g.round = r
+	if g.hasRelatives {
+		g.playRelatives()
+		return
+	}
 	if len(g.family.Tables()) == 0 {
 		g.createTables()
 		return

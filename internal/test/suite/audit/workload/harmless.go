@@ -38,7 +38,7 @@ func IsHarmless(steps []scenario.Step, tables []*oracle.Table) bool {
 		switch match := harmlessDDL.FindStringSubmatch(step.Text); {
 		case step.Verb == scenario.Session && strings.Contains(step.Text, "sql_mode"):
 			isStrict = strictMode.MatchString(step.Text)
-		case step.Verb == scenario.Session, step.Verb == scenario.Kill, step.Verb == scenario.Repair, step.Verb == scenario.Expire:
+		case step.Verb == scenario.Session, step.Verb == scenario.Kill, step.Verb == scenario.Pause, step.Verb == scenario.Repair, step.Verb == scenario.Expire:
 		case step.Verb == scenario.SQL && rowChange.MatchString(step.Text):
 		case step.Verb != scenario.SQL, match == nil, hasColumn(func(c sqlgen.Column) bool { return c.IsGenerated() }):
 			return false

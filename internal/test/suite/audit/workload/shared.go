@@ -58,5 +58,8 @@ func DrawRound(seed uint64, number int) Round {
 			"cdcd.repair.max.writes=0", "cdcd.repair.max.writes=1000", "cdcd.repair.explained.deletes=limit", "cdcd.repair.explained.deletes=allow",
 			"incremental.snapshot.chunk.size=3", "cdcd.snapshot.new.tables=true", "cdcd.snapshot.new.tables=false")))
 	}
+	if number == 1 || round.Edits { // cdcd init sets lookup, and the other connectors begin with scan
+		round.Before = append(round.Before, scenario.Set.With("cdcd.repair.cascades="+pick(r, "lookup", "lookup", "lookup", "scan")))
+	}
 	return round
 }
