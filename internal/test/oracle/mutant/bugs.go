@@ -108,6 +108,19 @@ const (
 	RepairIgnoresMoves         Bug = "RepairIgnoresMoves"
 )
 
+// These bugs each ignore a condition for a complete list of a cascade's children.
+const (
+	LookupIgnoresBound           Bug = "LookupIgnoresBound"           // a view serves a cascade before its upper bound
+	LookupIgnoresStream          Bug = "LookupIgnoresStream"          // the children that were streamed since the lower bound
+	LookupIgnoresVisibility      Bug = "LookupIgnoresVisibility"      // every streamed transaction counts as visible
+	LookupIgnoresCascades        Bug = "LookupIgnoresCascades"        // the earlier cascades that the same view serves
+	LookupForgetsCascades        Bug = "LookupForgetsCascades"        // the cascades that an earlier view has served
+	LookupIgnoresUncaptured      Bug = "LookupIgnoresUncaptured"      // the changes of uncaptured tables
+	LookupIgnoresPartialImage    Bug = "LookupIgnoresPartialImage"    // the events with a partial row image
+	LookupIgnoresViewCollation   Bug = "LookupIgnoresViewCollation"   // the view's children that match only by collation
+	LookupIgnoresStreamCollation Bug = "LookupIgnoresStreamCollation" // the streamed children that match only by collation
+)
+
 // IgnoreHarmfulDDL removes every mark that DDL sets, so that only the list of harmless DDL remains.
 const IgnoreHarmfulDDL Bug = "IgnoreHarmfulDDL"
 

@@ -56,15 +56,30 @@ func TestMutants_RepairRules(t *testing.T) {
 		mutant.RepairPublishesAbsentRows, mutant.RepairEmptiesTopic, mutant.RepairIgnoresOrigin, mutant.RepairIgnoresDeleteLimit, mutant.RepairIgnoresWriteLimit,
 		mutant.RepairForgetsWait, mutant.RepairSelectsEverything, mutant.RepairIgnoresCauses, mutant.RepairIgnoresMoves,
 	} {
-		t.Run(string(bug), func(t *testing.T) {
-			overlay := must(mutant.Overlay(must(filepath.Abs("../../../..")), t.TempDir(), bug))
-			out, _ := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-run=^TestKept$/^repair-", "-count=1", "-overlay", overlay).CombinedOutput()
-			failed := regexp.MustCompile(`--- FAIL: TestKept/(\S+)`).FindAllString(string(out), -1)
-			t.Log(failed)
-			if failed == nil {
-				t.Errorf("no scenario fails:\n%s", out)
-			}
-		})
+		t.Run(string(bug), func(t *testing.T) { requireKeptFailure(t, bug, "repair-") })
+	}
+}
+
+// TestMutants_Lookups requires that the kept scenarios notice each incomplete list of a cascade's children. The
+// audit has the other bugs of that kind.
+func TestMutants_Lookups(t *testing.T) {
+	daemontest.SkipUnlessEverything(t)
+	for _, bug := range []mutant.Bug{
+		mutant.LookupIgnoresBound, mutant.LookupIgnoresStream, mutant.LookupIgnoresVisibility, mutant.LookupIgnoresCascades, mutant.LookupForgetsCascades,
+	} {
+		t.Run(string(bug), func(t *testing.T) { requireKeptFailure(t, bug, "lookup-") })
+	}
+}
+
+// requireKeptFailure requires that a bug fails one of the kept scenarios whose names have a prefix.
+func requireKeptFailure(t *testing.T, bug mutant.Bug, prefix string) {
+	t.Helper()
+	overlay := must(mutant.Overlay(must(filepath.Abs("../../../..")), t.TempDir(), bug))
+	out, _ := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-run=^TestKept$/^"+prefix, "-count=1", "-timeout=5m", "-overlay", overlay).CombinedOutput()
+	failed := regexp.MustCompile(`--- FAIL: TestKept/(\S+)`).FindAllString(string(out), -1)
+	t.Log(failed)
+	if failed == nil {
+		t.Errorf("no scenario fails:\n%s", out)
 	}
 }
 
