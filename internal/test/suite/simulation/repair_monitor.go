@@ -3,6 +3,7 @@ package simulation
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"maps"
 	"net"
 	"slices"
@@ -71,8 +72,7 @@ func (m *repairMonitor) onLog(ctx context.Context, e entry, r *raft, s settings)
 		m.onRepair(ctx, e, r, s)
 	case fallbackMessage:
 		m.trace.count("by key", "fallback")
-		reason, _, _ := strings.Cut(e.field("error"), ":")
-		m.trace.count("by key", "fallback: "+reason)
+		m.trace.count("by key", fmt.Sprintf("fallback: %.60s", e.field("error")))
 	case "verified a topic", "a verification failed":
 		outcome := e.field("outcome")
 		if outcome == "" {

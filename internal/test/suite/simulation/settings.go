@@ -119,8 +119,8 @@ func (s settings) validate() error {
 		return errors.New("a backfill needs GTIDs or a signal table")
 	case s["snapshot"] == "initial_only" && s.isOn("backfill"):
 		return errors.New("a backfill needs a stream")
-	case s["snapshot"] == "initial_only" && s.verifies():
-		return errors.New("a verification needs a stream")
+	case s["snapshot"] == "initial_only" && (s.verifies() || s.isOn("lookup")):
+		return errors.New("a verification or a lookup needs a stream")
 	case s.level() < offsets.Newest:
 		return config.Worker{}.CheckLevel(s.properties(), int(s.level()))
 	}
