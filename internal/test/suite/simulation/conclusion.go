@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"cdcd/internal/mark"
+	"cdcd/internal/test/env/virtual"
 	"cdcd/internal/verify"
 	"cdcd/offsets"
 )
@@ -19,6 +20,9 @@ func conclude(w *world) {
 		if prepare(w) && !settle(w) {
 			return
 		}
+	}
+	if mayLookUp(w) { // the verifications do not list a repair by key
+		virtual.Sleep(maxKeyedTime)
 	}
 	settled := time.Now()
 	if mayRepair(w) && listVerifications(w).Running != nil { // it may have compared a key before its last change

@@ -17,7 +17,8 @@ import (
 const fallbackMessage = "cannot repair a topic by key; its mark needs a scan"
 
 const (
-	viewInterval = 2 * time.Second // between two read views for cascades
+	viewInterval = 2 * time.Second  // between two read views for cascades
+	maxKeyedTime = 10 * time.Second // from a cascade until its mark is cleared, without a fault
 	maxViewAge   = time.Minute
 	maxViewLag   = 30 * time.Second
 )
@@ -80,7 +81,7 @@ func (c *viewConn) endView() {
 // checkIdleViews requires that a node has no view unless it runs the connector, as after a pause.
 func checkIdleViews(w *world) {
 	for _, n := range w.cluster.nodes {
-		isActive := slices.ContainsFunc(n.manager.Runs(), func(r connector.Run) bool { return r.Status.Phase != connector.Failed })
+		isActive := slices.ContainsFunc(n.manager.Runs(), func(r connector.Run) bool { return r.Phase != connector.Failed })
 		if !n.crashed.Load() && !isActive && n.views.Load() > 0 {
 			w.trace.violate("needless view", "%s has a view, but does not run the connector", n.name)
 		}
@@ -146,7 +147,7 @@ func cascadeStrictly(w *world) {
 		inApplication(runChain)(w, strings.Fields(childTable+" "+chain+" at-once"))
 	}
 	w.app.wait()
-	virtual.Sleep(5 * viewInterval)
+	virtual.Sleep(maxKeyedTime)
 	w.trace.count("by key", "strict cascades")
 	isScanned := !s.isOn("schedule") && !maps.Equal(runs, w.repairs.countRuns())
 	if marks := w.cluster.raft.marks(); len(marks) > 0 || isScanned || w.trace.times("by key", "fallback") > fallbacks {
