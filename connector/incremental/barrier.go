@@ -39,6 +39,7 @@ type requestHandler struct {
 	login  source.Config
 	server source.ServerInfo
 	repair repairOptions
+	conns  requestConns
 }
 
 // pendingBarrier is a request that waits for the stream. Only the stream's goroutine modifies it.
@@ -123,19 +124,17 @@ func (h *requestHandler) requestContext(ctx context.Context) (context.Context, c
 	return ctx, func() { stop(); cancel() }
 }
 
-// queryEndAfter calls read with a new connection, and then returns the end of the binlog.
+// queryEndAfter calls read with a connection, and then returns the end of the binlog.
 func (h *requestHandler) queryEndAfter(ctx context.Context, read func(*source.Server) error) (event.Position, error) {
-	s, err := Dial(ctx, h.login, h.server)
-	if err != nil {
-		return event.Position{}, err
-	}
-	defer s.Close()
 	info := h.server
 	info.Position = event.Position{}
-	if err := read(s); err != nil {
-		return info.Position, err
-	}
-	if err = source.InspectBinlogEnd(ctx, s, &info); err == nil && info.Position.File == "" {
+	err := h.conns.use(ctx, func(s *source.Server) error {
+		if err := read(s); err != nil {
+			return err
+		}
+		return source.InspectBinlogEnd(ctx, s, &info)
+	})
+	if err == nil && info.Position.File == "" {
 		err = errors.New("the server reports no binlog position; check that log_bin is on")
 	}
 	return info.Position, err

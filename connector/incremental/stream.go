@@ -164,7 +164,10 @@ func Start(ctx context.Context, stream Source, cfg config.Config, s Session) *St
 	}
 	r := &pooledReader{cfg: cfg.Source(), info: s.Server, marks: m, log: s.Logger}
 	e := newStream(ctx, stream, opts, s.Inbox, r, s.State, s.Logger)
-	s.Inbox.handler.Store(&requestHandler{stream: e, login: r.cfg, server: s.Server, repair: repairOptions{&cfg, s.Encoder, make(chan struct{}, 1)}})
+	s.Inbox.handler.Store(&requestHandler{
+		stream: e, login: r.cfg, server: s.Server, repair: repairOptions{&cfg, s.Encoder, make(chan struct{}, 1)},
+		conns: requestConns{dial: func(ctx context.Context) (*source.Server, error) { return Dial(ctx, r.cfg, s.Server) }},
+	})
 	return e
 }
 
@@ -469,7 +472,9 @@ func (e *Stream) updateSignals(f func(*event.Signals)) {
 
 // Close cancels the chunk queries and closes the source.
 func (e *Stream) Close() error {
-	e.inbox.handler.Store(nil)
+	if h := e.inbox.handler.Swap(nil); h != nil {
+		h.conns.close()
+	}
 	e.stopReceiving()
 	for _, c := range e.chunks {
 		c.cancel()

@@ -18,11 +18,12 @@ import (
 	"go.uber.org/zap"
 
 	"cdcd/event"
+	"cdcd/internal/test/env/mysqltest"
 	"cdcd/schema"
 	"cdcd/snapshot"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { goleak.VerifyTestMain(mysqltest.Wrap(m)) }
 
 type row struct{ ID, V int }
 
