@@ -2,6 +2,7 @@ package decide
 
 import (
 	"fmt"
+	"strings"
 
 	"cdcd/internal/health/humanize"
 	"cdcd/internal/mark"
@@ -253,8 +254,9 @@ func explainLimit(property, unit string, keys, recent, allowed int64) string {
 
 // waitAgain keeps deletes waiting, for example after an application has begun to fill an empty database.
 func waitAgain(s *Situation, d *Decision) string {
-	if s.Guards.Held || s.countUnapprovedDeletes(d) > 0 {
-		return s.Guards.Waiting
+	const suffix = " (when the wait began; an edit does not end it)"
+	if s.Guards.Waiting != "" && (s.Guards.Held || s.countUnapprovedDeletes(d) > 0) {
+		return strings.TrimSuffix(s.Guards.Waiting, suffix) + suffix
 	}
 	return ""
 }

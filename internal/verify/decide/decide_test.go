@@ -190,7 +190,7 @@ func TestDecide(t *testing.T) {
 	f("grown after approval", "run 60 0 0", "", Counts{Extra: 60}, live(100), approved(Approval{Deletes: 50}))
 	f("exceeded after approval", "wait 61 0 0", "allows 10", Counts{Extra: 61}, live(100), approved(Approval{Deletes: 50}))
 	f("emptied after approval", "wait 51 0 0", "empty", Counts{Extra: 51}, empty, approved(Approval{Deletes: 50}))
-	f("waiting, now within", "wait 1 0 0", "earlier reason", Counts{Extra: 1}, waiting)
+	f("waiting, now within", "wait 1 0 0", "earlier reason (when the wait began; an edit does not end it)", Counts{Extra: 1}, waiting)
 	f("waiting, no more deletes", "run 0 0 1", "", Counts{Different: 1}, waiting)
 	f("waiting in manual mode", "wait 0 0 1", "earlier reason", Counts{Different: 1}, waiting, func(s *Situation) { s.Guards.Held = true })
 }
