@@ -26,6 +26,7 @@ func (c *Connector) repairByKey(ctx context.Context, s *session) (stop func()) {
 	}
 	s.repairs = keyed.NewQueue(keyed.Config{
 		Connector: &s.cfg, Marks: s.marks, Logger: s.log, Check: c.verifications.CheckKeyed, Repair: c.verifications.RepairKeyed,
+		Recovered: c.verifications.Reconsider,
 		Barrier: func(ctx context.Context, r repair.BarrierRequest) (repair.BarrierResponse, error) {
 			return c.inbox.Barrier(ctx, r, func() event.State { return event.State{} })
 		},

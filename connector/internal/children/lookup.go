@@ -14,6 +14,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/problem"
+	"cdcd/internal/server/generated"
 	"cdcd/internal/verify/keyed/rowimage"
 	"cdcd/schema"
 	"cdcd/snapshot"
@@ -40,6 +41,7 @@ type lookup struct {
 	fetched map[*key]map[string][][]event.Value // by the [rowimage.Name] of the value; nil if it has no children
 	// strings holds the values that each string column of a key has had. Those of a parent's change are true.
 	strings map[column]map[string]bool
+	derived map[*key][]int // the virtual columns that depend on each fetched key
 	bytes   int
 	used    *int // the memory of all lookups in the view
 }
@@ -66,7 +68,7 @@ func (l *lookup) charge(rows ...[]event.Value) error {
 // fetch reads the children that some changes affect. It returns a change for each value that it has not read before.
 func (l *lookup) fetch(ctx context.Context, k *key, changes []change) (map[string]change, error) {
 	if l.fetched == nil {
-		l.fetched = map[*key]map[string][][]event.Value{}
+		l.fetched, l.derived = map[*key]map[string][][]event.Value{}, map[*key][]int{}
 	}
 	if l.fetched[k] == nil {
 		l.fetched[k] = map[string][][]event.Value{}
@@ -150,7 +152,7 @@ func (l *lookup) newReader(ctx context.Context, k *key, tuples [][]event.Value) 
 	if err != nil {
 		return nil, err
 	}
-	if reader = reader.WithFlavor(l.flavor); !slices.ContainsFunc(t.Columns, func(c schema.Column) bool { return c.Generated }) {
+	if reader = reader.WithFlavor(l.flavor); !generated.Exists(t.Table) {
 		return reader, nil
 	}
 	rows, err := l.view.Query(ctx, schema.ShowCreateTable(t.ID))
@@ -158,6 +160,7 @@ func (l *lookup) newReader(ctx context.Context, k *key, tuples [][]event.Value) 
 		return nil, err
 	}
 	create, err := snapshot.Definition(rows)
+	l.derived[k] = generated.FindDerived(t.Table, create, k.columns)
 	return reader.WithDefinition(create), err
 }
 

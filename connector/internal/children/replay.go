@@ -18,7 +18,7 @@ const maxReplayBytes = keyed.MaxBytes / 2
 
 var (
 	errPartial = problem.New("keyed.partial-rows", "a related table has a partial row image")
-	errTooMany = problem.New("keyed.too-large", "the cascades and the recent changes of their tables have too many rows")
+	errTooMany = problem.New("keyed.too-large", "the cascades and the recent changes of their tables exceed the memory limit")
 	errOrder   = problem.New("keyed.needs-comparison", "the result of a cascade depends on the order of two foreign keys")
 	errPadding = problem.New("keyed.collation", "a key that ends in a space connects a CHAR with a VARCHAR")
 )
@@ -212,7 +212,7 @@ func (r *replay) changeChildren(k *key, parent change) (changes []change, _ erro
 		return nil, err
 	}
 	for _, row := range children {
-		c := k.changeChild(row, parent)
+		c := r.changeChild(k, row, parent)
 		if err := cmp.Or(r.apply(c), r.charge(c.after)); err != nil {
 			return nil, err
 		}
@@ -287,7 +287,7 @@ func (r *replay) prefetch(ctx context.Context, parent *table, changes []change) 
 		var level []change
 		for value, cause := range causes {
 			for _, row := range r.fetched[k][value] {
-				level = append(level, k.changeChild(row, cause))
+				level = append(level, r.changeChild(k, row, cause))
 			}
 		}
 		if len(level) == 0 {
@@ -333,17 +333,16 @@ func (k *key) hasPadding(parent []event.Value) bool {
 	return false
 }
 
-// changeChild returns the effect of a parent's change on one of its children.
-func (k *key) changeChild(row []event.Value, parent change) change {
+// changeChild returns the effect of a parent's change on one of its fetched children. InnoDB never changes a
+// stored generated column in a cascade.
+func (r *replay) changeChild(k *key, row []event.Value, parent change) change {
 	c, action := change{table: k.child, before: row}, k.action(parent.after == nil)
 	if action == cascades && parent.after == nil {
 		return c
 	}
 	c.after = slices.Clone(row)
-	for i := range c.after {
-		if k.child.Columns[i].Generated {
-			c.after[i] = event.Value{}
-		}
+	for _, i := range r.derived[k] {
+		c.after[i] = event.Value{}
 	}
 	for n, i := range k.columns {
 		if action == setsNull {

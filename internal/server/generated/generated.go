@@ -55,6 +55,18 @@ func Analyze(t *schema.Table, create string) (v Virtual) {
 	return v
 }
 
+// FindDerived returns the virtual columns of t that depend on some columns, given its SHOW CREATE TABLE.
+func FindDerived(t *schema.Table, create string, columns []int) (derived []int) {
+	isAffected := func(name string) bool {
+		return slices.Contains(columns, t.Column(name)) || slices.Contains(derived, t.Column(name))
+	}
+	for _, d := range parseVirtualColumns(create) {
+		column := t.Column(d.name)
+		derived = appendIf(column >= 0 && slices.ContainsFunc(d.inputs, isAffected), derived, column)
+	}
+	return derived
+}
+
 func appendIf(condition bool, columns []int, column int) []int {
 	if condition {
 		return append(columns, column)

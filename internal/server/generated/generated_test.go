@@ -32,3 +32,15 @@ func TestAnalyze(t *testing.T) {
 		}
 	}
 }
+
+func TestFindDerived(t *testing.T) {
+	const create = "CREATE TABLE `t` (\n  `a` int,\n  `b` int,\n  `s` int GENERATED ALWAYS AS (`b`) STORED,\n  `v` int GENERATED ALWAYS AS (`A` + `s`) VIRTUAL,\n" +
+		"  `w` int GENERATED ALWAYS AS (`v`) VIRTUAL,\n  `x` text GENERATED ALWAYS AS (concat('`a`',`b`)) VIRTUAL\n) ENGINE=InnoDB"
+	table, err := schema.New().Define(schema.ID{Database: "d", Name: "t"}, create)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprint(FindDerived(table, create, []int{0})); got != "[3 4]" {
+		t.Errorf("got %s, want [3 4]", got)
+	}
+}

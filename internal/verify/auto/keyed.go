@@ -21,6 +21,13 @@ func (s *Scheduler) CheckKeyed(o mark.Output, topic string) error {
 	return nil
 }
 
+// Reconsider makes the marks that an earlier run could not clear due again, because its obstacle may be gone.
+func (s *Scheduler) Reconsider(o mark.Output) {
+	if s.load(o).Handled != (handled{}) {
+		s.update(o, func(r *record) { r.Handled = handled{} })
+	}
+}
+
 // RepairKeyed sends a repair that belongs to no run.
 func (s *Scheduler) RepairKeyed(ctx context.Context, request repair.Request) (repair.Response, error) {
 	response, err := s.cfg.Repair(ctx, request)

@@ -34,9 +34,11 @@ type Config struct {
 	Marks     *mark.Recorder
 	Logger    *zap.Logger
 	// Check returns an error if the daemon must not write to an output's topic without a comparison.
-	Check   func(o mark.Output, topic string) error
-	Repair  func(context.Context, repair.Request) (repair.Response, error)
-	Barrier func(context.Context, repair.BarrierRequest) (repair.BarrierResponse, error)
+	Check func(o mark.Output, topic string) error
+	// Recovered is called when a topic accepts the rows that it has rejected before.
+	Recovered func(mark.Output)
+	Repair    func(context.Context, repair.Request) (repair.Response, error)
+	Barrier   func(context.Context, repair.BarrierRequest) (repair.BarrierResponse, error)
 }
 
 // List holds the changes of some claimed causes of a mark.
@@ -183,8 +185,11 @@ func (q *Queue) takeDue(now time.Time) (due []*job, next time.Time) {
 func (q *Queue) runRound(ctx context.Context, jobs []*job) {
 	confirmed := false // the stream has passed the end that the binlog had at the start of the round
 	for _, j := range jobs {
-		began := time.Now()
+		began, wasRejected := time.Now(), j.rejected
 		err := q.attempt(ctx, j, &confirmed)
+		if err == nil && wasRejected {
+			q.cfg.Recovered(j.Mark.Output)
+		}
 		if _, temporary := errors.AsType[delayError](err); temporary {
 			j.delay(err, time.Since(began))
 			q.putBack(j)

@@ -265,6 +265,42 @@ func TestKeyed_DeadLettersAndPlaceholders(t *testing.T) {
 	r.wantRepairedByKey()
 }
 
+// The scan for a cascade fails on a row that is too large. It is repeated when that row has been fixed.
+func TestKeyed_FixedDeadLetterRepeatsScan(t *testing.T) {
+	daemontest.SkipUnlessEverything(t) // it waits for the pause between two scans
+	t.Parallel()
+	r := &recovery{fixture: newFixture(t, setup{})}
+	r.exec("CREATE TABLE p (id INT PRIMARY KEY)", "CREATE TABLE t (id INT PRIMARY KEY, p INT, note LONGTEXT, FOREIGN KEY (p) REFERENCES p (id) ON UPDATE CASCADE)",
+		"INSERT INTO p VALUES (1)", "INSERT INTO t VALUES (1, 1, '')")
+	r.name = r.addConnector("a", map[string]string{"cdcd.repair.mode": "auto", "cdcd.dead.letter.topic": r.db + "-letters", "topic.creation.default.max.message.bytes": "100000", "producer.override.compression.type": "none"})
+	r.start()
+	r.awaitCommit(r.name)
+	r.exec("UPDATE t SET note = REPEAT('x', 120000)", "UPDATE p SET id = 2")
+	r.Until(time.Minute, "the scan has failed to write the row", func() bool {
+		list, _ := r.Verifications(r.name)
+		return strings.Contains(r.Log.String(), "verified a topic") && list.Queued == 0 && !list.Repairing
+	})
+	r.exec("UPDATE t SET note = ''")
+	r.Until(2*time.Minute, "a second scan has started", func() bool { return strings.Count(r.Log.String(), "verified a topic") > 1 })
+	r.AwaitMarks(r.name)
+}
+
+func TestCascade_GeneratedColumns(t *testing.T) {
+	t.Parallel()
+	for _, version := range unloggedServers() {
+		t.Run(string(version), func(t *testing.T) {
+			t.Parallel()
+			r := newCascadeFixture(t, version)
+			r.exec("CREATE TABLE p (id INT PRIMARY KEY)", "INSERT INTO p VALUES (1), (2)",
+				"CREATE TABLE c (id INT PRIMARY KEY, p INT, s INT AS (id * 2) STORED, v INT AS (s + 1) VIRTUAL, FOREIGN KEY (p) REFERENCES p (id) ON DELETE CASCADE ON UPDATE CASCADE)",
+				"INSERT INTO c (id, p) SELECT id, id FROM p")
+			r.startLookups(nil)
+			r.exec("BEGIN", "UPDATE p SET id = 11 WHERE id = 1", "DELETE FROM p WHERE id = 11", "COMMIT")
+			r.wantRepairedByKey()
+		})
+	}
+}
+
 func TestCascade_Types(t *testing.T) {
 	t.Parallel()
 	for _, version := range unloggedServers() {
