@@ -30,7 +30,8 @@ func (a *Advisor) WarnCascades(info source.ServerInfo, found CascadingKeys, err 
 	for _, f := range cascadeFindings(a.Config, info, found, a.cascades) {
 		a.log.Warn(f.Text, zap.String("fix", f.Fix))
 	}
-	if a.cascades = found; AdviseLookups(a.Config, info) == "" {
+	a.cascades = found
+	if AdviseLookups(a.Config, info) == "" {
 		return 0
 	}
 	for _, keys := range found {

@@ -108,7 +108,8 @@ func (j *journal) takeBatch(v *view, limit *event.Position) *batch {
 		for o, n := range t.claims {
 			b.claims[o] += n
 		}
-		if t.claims = nil; v == nil || !t.start.hasReached(v.high) {
+		t.claims = nil
+		if v == nil || !t.start.hasReached(v.high) {
 			b.err = errNoView
 		}
 	}
@@ -117,7 +118,8 @@ func (j *journal) takeBatch(v *view, limit *event.Position) *batch {
 	}
 	b.txns = slices.Clone(b.txns)
 	if b.err == nil && slices.ContainsFunc(b.txns, func(t *txn) bool { return t.gap }) {
-		if b.err = errGap; b.txns[0].xaCommits > v.xaCommits {
+		b.err = errGap
+		if b.txns[0].xaCommits > v.xaCommits {
 			b.err = errUnknownXA
 		}
 	}

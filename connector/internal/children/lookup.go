@@ -94,7 +94,8 @@ func (l *lookup) fetch(ctx context.Context, k *key, changes []change) (map[strin
 
 // releaseAfter releases the metadata locks of a query. MariaDB does so only at the end of the view.
 func (l *lookup) releaseAfter(ctx context.Context, query func() error) error {
-	if v := l.view; l.flavor == event.MariaDB {
+	v := l.view
+	if l.flavor == event.MariaDB {
 		if v.locked = cmp.Or(v.locked, time.Now()); time.Since(v.locked) > maxLockTime {
 			return errSlow
 		}
@@ -152,7 +153,8 @@ func (l *lookup) newReader(ctx context.Context, k *key, tuples [][]event.Value) 
 	if err != nil {
 		return nil, err
 	}
-	if reader = reader.WithFlavor(l.flavor); !generated.Exists(t.Table) {
+	reader = reader.WithFlavor(l.flavor)
+	if !generated.Exists(t.Table) {
 		return reader, nil
 	}
 	rows, err := l.view.Query(ctx, schema.ShowCreateTable(t.ID))

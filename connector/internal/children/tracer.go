@@ -307,7 +307,8 @@ func (t *Tracer) UndoRows(all bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.visitOpen(func(f *family, j *journal) {
-		if j.open.events = nil; !all {
+		j.open.events = nil
+		if !all {
 			t.dropJournal(f, errUnknownRows)
 		}
 	})

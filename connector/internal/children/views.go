@@ -171,7 +171,8 @@ func (v *viewer) awaitStream(ctx context.Context, target event.Position) bool {
 func (v *viewer) setRecording(on bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.recording = on; !on {
+	v.recording = on
+	if !on {
 		v.dropJournals(errNoView)
 	}
 }

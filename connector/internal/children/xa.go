@@ -54,7 +54,8 @@ func (w *xaWatch) confirm(ctx context.Context, s *source.Server, streamed stream
 	for _, b := range streamed.prepared { // the stream has not passed their commits
 		delete(listed, b.XID)
 	}
-	if maps.DeleteFunc(w.committing, func(xid string, _ bool) bool { return !listed[xid] }); len(w.committing) == 0 {
+	maps.DeleteFunc(w.committing, func(xid string, _ bool) bool { return !listed[xid] })
+	if len(w.committing) == 0 {
 		w.confirmed, w.awaited, w.committing = w.awaited, streamed.commits, listed
 	}
 	if len(listed) == 0 {

@@ -48,7 +48,7 @@ type slot struct {
 	resumes   bool // set with ended if the job needs another turn
 }
 
-// isShort is true for a repair or a request until its scan proves long. Nobody waits for other jobs.
+// isShort is true for a repair or a request until its scan proves long. Other jobs are never short.
 func (t *ticket) isShort() bool { return t.trigger >= byRequest && !t.long }
 
 // rank is the class of a ticket. A lower one has priority.

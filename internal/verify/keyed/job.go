@@ -76,7 +76,8 @@ func (j *job) measure() (bytes int) {
 func (j *job) delay(err error, took time.Duration) {
 	cause, _ := errors.AsType[delayError](err)
 	j.pause, j.rejected = min(max(2*j.pause, minDelay), maxDelay), cause.rejected
-	if j.due = time.Now().Add(j.pause); j.rejected {
+	j.due = time.Now().Add(j.pause)
+	if j.rejected {
 		j.due = time.Now().Add(max(j.pause, delayFactor*took))
 	}
 }
@@ -114,7 +115,8 @@ func (q *Queue) attempt(ctx context.Context, j *job, confirmed *bool) error {
 	}
 	if !*confirmed {
 		response, err := q.cfg.Barrier(ctx, repair.BarrierRequest{Wait: true})
-		if *confirmed = response.Reached; !response.Reached {
+		*confirmed = response.Reached
+		if !response.Reached {
 			return delayError{error: cmp.Or(err, context.DeadlineExceeded)}
 		}
 	}

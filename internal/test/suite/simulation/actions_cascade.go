@@ -87,7 +87,8 @@ func runChain(w *world, args arguments) {
 	case pace == "stalled" && strings.HasPrefix(first, "move"): // its repair ends first
 		virtual.Sleep(viewInterval / 4)
 	}
-	if id = l.run(second, id); second == "insert" || second == "rekey" {
+	id = l.run(second, id)
+	if second == "insert" || second == "rekey" {
 		l.run("delete", id)
 	}
 }

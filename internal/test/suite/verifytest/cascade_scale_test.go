@@ -139,7 +139,8 @@ func TestCascade_LargeTableUnderLoad(t *testing.T) {
 			l.deleteParent(-1)
 			l.awaitReplica()
 			l.awaitCommit(l.name)
-			if l.AwaitMarks(l.name); keys() != 0 {
+			l.AwaitMarks(l.name)
+			if keys() != 0 {
 				t.Errorf("a parent without children has %v repaired keys", keys())
 			}
 
@@ -191,7 +192,8 @@ func TestCascade_LargeTableUnderLoad(t *testing.T) {
 				l.awaitReplica()
 				slowest = max(slowest, time.Since(began)) //nolint:forbidigo // a measurement
 			}
-			if t.Logf("the slowest of %d ALTER TABLE statements took %s", alters, slowest); slowest >= time.Second {
+			t.Logf("the slowest of %d ALTER TABLE statements took %s", alters, slowest)
+			if slowest >= time.Second {
 				t.Error("want less than a second")
 			}
 		})
