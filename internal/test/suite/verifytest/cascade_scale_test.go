@@ -116,6 +116,14 @@ func (l *cascadeLoad) countRead() int {
 	return n
 }
 
+// findLongestApplierWait returns the longest time for which the replica has waited for a metadata lock.
+func (l *cascadeLoad) findLongestApplierWait() time.Duration {
+	nanoseconds, err := strconv.Atoi(l.query("SELECT MAX_TIMER_WAIT DIV 1000 FROM performance_schema.events_waits_summary_by_thread_by_event_name JOIN performance_schema.threads USING (THREAD_ID) " +
+		"WHERE NAME = 'thread/sql/replica_sql' AND EVENT_NAME = 'wait/lock/metadata/sql/mdl'")[0][0])
+	check(l.t, err)
+	return time.Duration(nanoseconds)
+}
+
 func (l *cascadeLoad) awaitReplica() {
 	if l.server != l.primary {
 		l.server.CatchUp(l.t, l.primary)
@@ -192,8 +200,12 @@ func TestCascade_LargeTableUnderLoad(t *testing.T) {
 				l.awaitReplica()
 				slowest = max(slowest, time.Since(began)) //nolint:forbidigo // a measurement
 			}
-			t.Logf("the slowest of %d ALTER TABLE statements took %s", alters, slowest)
-			if slowest >= time.Second {
+			waited := slowest
+			if l.server != l.primary { // the time includes the primary, to which cdcd has no connection
+				waited = l.findLongestApplierWait()
+			}
+			t.Logf("the slowest of %d ALTER TABLE statements took %s; none waited for more than %s", alters, slowest, waited)
+			if waited >= time.Second {
 				t.Error("want less than a second")
 			}
 		})
