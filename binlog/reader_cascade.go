@@ -23,6 +23,12 @@ type Cascades interface {
 	Unarchived() *Cascade
 }
 
+// unreadCascades is an optional extension of [Cascades].
+type unreadCascades interface {
+	// Unread returns the possible effect of a transaction whose rows are unknown.
+	Unread() *Cascade
+}
+
 // Parent is a table whose changes cascade.
 type Parent struct {
 	Table   *schema.Table // nil if the definition is unknown
@@ -84,10 +90,9 @@ func (r *reader) resolveCascades(x xid, commit bool) {
 	if !commit || r.cfg.cascades == nil {
 		return
 	}
-	if !known { // a restart rereads only the branches with captured rows
-		c := *r.cfg.cascades.Unarchived()
-		c.Text = "an XA branch that was prepared before a restart may have cascaded from an uncaptured table"
-		cascades = []*Cascade{&c}
+	// A restart rereads only the branches that had captured rows when they were prepared.
+	if source, ok := r.cfg.cascades.(unreadCascades); ok && !known {
+		cascades = []*Cascade{source.Unread()}
 	}
 	for _, c := range cascades {
 		r.markCascade(c)

@@ -192,6 +192,14 @@ func (w *Watch) Unarchived() *binlog.Cascade {
 	return w.unarchived
 }
 
+// Unread returns the possible effect of an XA branch whose rows the binlog reader has not seen.
+func (w *Watch) Unread() *binlog.Cascade {
+	w.Unarchived() // adds to the backlog of the keys that are not known yet
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return new(w.findUnseen(func(schema.ID) bool { return false }, "an XA branch that was prepared before a restart"+mayHaveCascaded))
+}
+
 // SwitchChain sets the filter of the archived chain that the stream reads next. nil means the connector's.
 func (w *Watch) SwitchChain(filter func(schema.ID) bool) {
 	w.mu.Lock()
@@ -206,9 +214,14 @@ func (w *Watch) isArchived(id schema.ID) bool {
 }
 
 func (w *Watch) findUnarchived() binlog.Cascade {
+	return w.findUnseen(w.isArchived, "changes may have cascaded from an uncaptured table, whose rows the binlog archive lacks")
+}
+
+// findUnseen returns the possible effect of changes in the parents whose rows the stream does not see.
+func (w *Watch) findUnseen(isSeen func(schema.ID) bool, text string) binlog.Cascade {
 	var hidden []schema.ID
 	for parent := range w.graph {
-		if !w.cfg.Logged && !w.isArchived(parent) {
+		if !w.cfg.Logged && !isSeen(parent) {
 			hidden = append(hidden, w.findDamagedBelow(parent)...)
 		}
 	}
@@ -218,7 +231,7 @@ func (w *Watch) findUnarchived() binlog.Cascade {
 			hidden, hint = slices.Concat(hidden, w.findOwn(id), w.findDamagedBelow(id)), adviseGrant(id)
 		}
 	}
-	return w.newCascade(hidden, "changes may have cascaded from an uncaptured table, whose rows the binlog archive lacks"+hint)
+	return w.newCascade(hidden, text+hint)
 }
 
 // Parent implements [binlog.Cascades].

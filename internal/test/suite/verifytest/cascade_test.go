@@ -355,7 +355,11 @@ func TestCascade_XABranchAcrossRestart(t *testing.T) {
 	r.awaitCommit(name)
 	r.verify("--marked").want(verify.ExitEqual)
 	r.AwaitMarks(name)
-	r.exec("XA COMMIT 'x_p'", "XA COMMIT 'p'")
+	r.exec("XA COMMIT 'p'")
+	r.AwaitMarks(name, "c_p cascade")
+	r.verify("--marked", "--repair", "--yes").want(verify.ExitEqual)
+	r.AwaitMarks(name)
+	r.exec("XA COMMIT 'x_p'") // it was not reread, and the filter may have changed, so any table may be its parent
 	r.AwaitMarks(name, "c_x_p cascade", "c_p cascade")
 }
 
