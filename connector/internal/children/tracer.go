@@ -66,13 +66,14 @@ type Tracer struct {
 	last event.Position // the end of the last transaction, or zero
 	// xaCommits counts the ends of prepared XA branches. Those before the stream's start count as one.
 	xaCommits uint64
-	sawXA     bool // one of them is real
+	lastXA    uint64 // the value of xaCommits at last
+	sawXA     bool   // one of them is real
 	progress  progress
 }
 
 // NewTracer returns a tracer that is not running yet.
 func NewTracer(cfg Config) *Tracer {
-	t := &Tracer{Watch: cfg.Watch, cfg: cfg, wake: make(chan struct{}, 1), branches: map[string]uint64{}, last: cfg.Start, xaCommits: 1}
+	t := &Tracer{Watch: cfg.Watch, cfg: cfg, wake: make(chan struct{}, 1), branches: map[string]uint64{}, last: cfg.Start, xaCommits: 1, lastXA: 1}
 	t.progress.advance(cfg.Start.File, cfg.Start.Offset)
 	return t
 }
@@ -102,6 +103,7 @@ func (t *Tracer) Interrupt() {
 	t.last, t.revision, t.inTxn, t.touched, t.progress.read = event.Position{}, 0, false, nil, place{}
 	clear(t.branches)
 	t.xaCommits++ // one may have been skipped
+	t.lastXA = t.xaCommits
 }
 
 // refresh applies the changes of the Watch, and starts the missing journals. It runs between transactions,
@@ -359,7 +361,7 @@ func (t *Tracer) EndTransaction(ended *event.Txn, end event.Position) {
 		j.open.end, j.open.xaCommits = end, t.xaCommits
 		j.committed, j.open = append(j.committed, j.open), nil
 	})
-	t.last, t.touched, t.inTxn = end, t.touched[:0], false
+	t.last, t.lastXA, t.touched, t.inTxn = end, t.xaCommits, t.touched[:0], false
 	t.refresh()
 	t.progress.advance(end.File, end.Offset)
 }

@@ -21,7 +21,7 @@ type streamedXA struct {
 
 // describeXA requires t.mu. Since 8.0.30, MySQL commits a branch in InnoDB before it updates gtid_executed.
 func (t *Tracer) describeXA() streamedXA {
-	return streamedXA{commits: t.xaCommits, prepared: t.last.Prepared, needsList: t.sawXA && !t.cfg.Server.Release.AtLeast(8, 0, 30)}
+	return streamedXA{commits: t.lastXA, prepared: t.last.Prepared, needsList: t.sawXA && !t.cfg.Server.Release.AtLeast(8, 0, 30)}
 }
 
 // xaWatch finds the XA commits that queries can see. The server logs one before it takes effect, and neither
