@@ -2452,7 +2452,7 @@
     - code: keyed.too-large
       match:
         - "the lookups took too long"
-        - "tables have too many rows"
+        - "their tables exceed the memory limit"
         - "the related tables have too many changes"
         - "too many keys are waiting"
       remedy: >-

@@ -3,6 +3,7 @@ package auto
 import (
 	"context"
 	"errors"
+	"time"
 
 	"cdcd/internal/mark"
 	"cdcd/internal/verify/repair"
@@ -21,11 +22,12 @@ func (s *Scheduler) CheckKeyed(o mark.Output, topic string) error {
 	return nil
 }
 
-// Reconsider makes the marks that an earlier run could not clear due again, because its obstacle may be gone.
+// Reconsider makes the marks that an earlier or the current run could not clear due again, because its obstacle may be gone.
 func (s *Scheduler) Reconsider(o mark.Output) {
-	if s.load(o).Handled != (handled{}) {
-		s.update(o, func(r *record) { r.Handled = handled{} })
-	}
+	s.update(o, func(r *record) {
+		r.Handled = handled{}
+		s.reconsidered[o] = time.Now()
+	})
 }
 
 // RepairKeyed sends a repair that belongs to no run.

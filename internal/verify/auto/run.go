@@ -199,7 +199,9 @@ func (r *run) recordResult(rec *record, through mark.Serial) {
 	if slices.ContainsFunc(slices.Concat(r.marks, marks), func(m mark.Mark) bool { return m.Unverifiable != "" }) {
 		return // the marks are due once the output can be verified
 	}
-	if len(marks) == 0 { // a restored data directory may bring the cleared ones back
+	reconsidered := r.reconsidered[r.output]
+	delete(r.reconsidered, r.output)
+	if len(marks) == 0 || reconsidered.After(earliest(r.started, r.first)) { // a restored data directory may bring cleared marks back
 		rec.Handled = handled{}
 		return
 	}

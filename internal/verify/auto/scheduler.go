@@ -77,14 +77,15 @@ type Scheduler struct {
 	tables   changeWatch
 	failures failures
 
-	mu sync.Mutex // serializes the changes of notes
+	mu           sync.Mutex                // serializes the changes of notes, and guards reconsidered
+	reconsidered map[mark.Output]time.Time // the last calls of Reconsider
 }
 
 // New returns a scheduler that is not running yet.
 func New(cfg Config) *Scheduler {
 	const identityLength = 12 // it is stored for each output
 	cfg.Identity = cfg.Identity[:min(len(cfg.Identity), identityLength)]
-	return &Scheduler{cfg: cfg, wake: make(chan struct{}, 1)}
+	return &Scheduler{cfg: cfg, wake: make(chan struct{}, 1), reconsidered: map[mark.Output]time.Time{}}
 }
 
 // Attach allows runs until detach is called. That interrupts the current run, but does not wait for it.

@@ -48,10 +48,11 @@ type job struct {
 	keys  keySet
 	bytes int
 
-	added    time.Time // since when no attempt has succeeded
-	due      time.Time // zero unless an attempt has failed
-	pause    time.Duration
-	rejected bool
+	added time.Time // since when no attempt has succeeded
+	due   time.Time // zero unless an attempt has failed
+	pause time.Duration
+	// rejected describes the last attempt, and wasRejected any of them.
+	rejected, wasRejected bool
 }
 
 func (j *job) id() jobID { return jobID{j.Mark, j.Table} }
@@ -78,6 +79,7 @@ func (j *job) delay(err error, took time.Duration) {
 	j.pause, j.rejected = min(max(2*j.pause, minDelay), maxDelay), cause.rejected
 	j.due = time.Now().Add(j.pause)
 	if j.rejected {
+		j.wasRejected = true
 		j.due = time.Now().Add(max(j.pause, delayFactor*took))
 	}
 }

@@ -185,11 +185,8 @@ func (q *Queue) takeDue(now time.Time) (due []*job, next time.Time) {
 func (q *Queue) runRound(ctx context.Context, jobs []*job) {
 	confirmed := false // the stream has passed the end that the binlog had at the start of the round
 	for _, j := range jobs {
-		began, wasRejected := time.Now(), j.rejected
+		began := time.Now()
 		err := q.attempt(ctx, j, &confirmed)
-		if err == nil && wasRejected {
-			q.cfg.Recovered(j.Mark.Output)
-		}
 		if _, temporary := errors.AsType[delayError](err); temporary {
 			j.delay(err, time.Since(began))
 			q.putBack(j)
@@ -224,6 +221,9 @@ func (q *Queue) putBack(j *job) {
 func (q *Queue) finish(j *job, err error) {
 	if err == nil {
 		q.cfg.Marks.Settle(j.Mark, j.Claims)
+		if j.wasRejected {
+			q.cfg.Recovered(j.Mark.Output)
+		}
 	} else {
 		q.Abandon(j.Mark, j.Claims, err)
 	}
