@@ -97,7 +97,7 @@ func (w *Watch) finishReads() {
 		name.Delete(w.cfg.Marks)
 	}
 	note.CascadeBacklog.Delete(w.cfg.Marks)
-	w.earlier, w.backlog, w.provisional = nil, newBacklog(note.Backlog{}), false
+	w.earlier, w.backlog, w.provisional, w.unarchived = nil, newBacklog(note.Backlog{}), false, nil
 	if w.sawChange {
 		w.storeHorizon()
 	}

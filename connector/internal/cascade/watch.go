@@ -197,6 +197,9 @@ func (w *Watch) Unread() *binlog.Cascade {
 	w.Unarchived() // adds to the backlog of the keys that are not known yet
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if w.archived { // the backlog must cover the captured parents too
+		w.mixed, w.unarchived = true, nil
+	}
 	return new(w.findUnseen(func(schema.ID) bool { return false }, "an XA branch that was prepared before a restart"+mayHaveCascaded))
 }
 
