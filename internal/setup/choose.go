@@ -200,8 +200,8 @@ func (p *plan) chooseRecovery() []setting {
 		{"cdcd.transaction.oversize", "split", "A huge transaction is published in parts, and does not stop the connector."},
 	}...)
 	if mode, ok := p.req.Set["cdcd.repair.mode"]; !ok || strings.EqualFold(mode, "auto") { // otherwise the connector may be unable to read its topics
-		all = append(all, setting{"cdcd.repair.cascades", "lookup", "The rows that a foreign key cascade changes are published within seconds."})
-		all = append(all, setting{"cdcd.verify.interval.ms", "604800000", "Each topic is compared with its table once a week, which finds writes that bypass the binlog."})
+		all = append(all, setting{"cdcd.repair.cascades", "lookup", "The rows that a foreign key cascade changes are published within seconds."},
+			setting{"cdcd.verify.interval.ms", "604800000", "Each topic is compared with its table once a week, which finds writes that bypass the binlog."})
 	}
 	if slices.ContainsFunc(p.db.tables, func(t table) bool { return len(t.Key) == 0 && (t.rows > maxKeylessRows || t.bytes > maxKeylessBytes) }) {
 		all = append(all, setting{"cdcd.snapshot.keyless", "at-least-once", "A table without a key is too large for one transaction, so a crash repeats its snapshot."})

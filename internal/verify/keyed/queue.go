@@ -35,7 +35,7 @@ type Config struct {
 	Logger    *zap.Logger
 	// Check returns an error if the daemon must not write to an output's topic without a comparison.
 	Check func(o mark.Output, topic string) error
-	// Recovered is called when a topic accepts the rows that it has rejected before.
+	// Recovered is called when rows that a topic has rejected are written, or an operator has ended their mark.
 	Recovered func(mark.Output)
 	Repair    func(context.Context, repair.Request) (repair.Response, error)
 	Barrier   func(context.Context, repair.BarrierRequest) (repair.BarrierResponse, error)

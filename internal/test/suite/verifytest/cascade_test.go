@@ -131,7 +131,10 @@ func (r *recovery) changeFamily(seed, writer uint64, transactions int) {
 	for i := range transactions {
 		xid := fmt.Sprintf(" '%d-%d'", writer, i)
 		steps := [][]string{
-			{"BEGIN", "COMMIT"}, {"BEGIN", "COMMIT"}, {"BEGIN", "COMMIT"}, {"BEGIN", "ROLLBACK"},
+			{"BEGIN", "COMMIT"},
+			{"BEGIN", "COMMIT"},
+			{"BEGIN", "COMMIT"},
+			{"BEGIN", "ROLLBACK"},
 			{"XA START" + xid, "XA END" + xid, "XA PREPARE" + xid, "XA COMMIT" + xid, "XA ROLLBACK" + xid},
 			{"XA START" + xid, "XA END" + xid, "XA PREPARE" + xid, "XA ROLLBACK" + xid},
 		}[random.IntN(6)]
