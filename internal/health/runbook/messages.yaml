@@ -2456,7 +2456,7 @@
         - "the related tables have too many changes"
         - "too many keys are waiting"
       remedy: >-
-        The change exceeds a [limit](internals/cascades.md#the-life-of-a-view). To avoid the scan, delete fewer parents at once, or delete the children of a large parent first.
+        The lookups are limited to 4 s and 32 MiB of rows. To avoid the scan, delete fewer parents at once, or delete the children of a large parent first.
     - code: keyed.partial-rows
       match:
         - "a related table has a partial row image"
