@@ -78,9 +78,7 @@ func NewQueue(cfg Config) *Queue {
 // Add takes over the claims of a list. It does not block.
 func (q *Queue) Add(l List) {
 	j := &job{List: l, added: time.Now()}
-	for _, c := range l.Changes {
-		j.bytes += rowimage.Size(c.Before) + rowimage.Size(c.After)
-	}
+	j.bytes = j.measure()
 	if err := q.enqueue(j); err != nil {
 		q.Abandon(l.Mark, l.Claims, err)
 	}
