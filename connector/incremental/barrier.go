@@ -13,6 +13,7 @@ import (
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
 	"cdcd/internal/problem"
+	"cdcd/internal/server"
 	"cdcd/internal/verify/repair"
 	"cdcd/source"
 )
@@ -125,19 +126,14 @@ func (h *requestHandler) requestContext(ctx context.Context) (context.Context, c
 }
 
 // queryEndAfter calls read with a connection, and then returns the end of the binlog.
-func (h *requestHandler) queryEndAfter(ctx context.Context, read func(*source.Server) error) (event.Position, error) {
-	info := h.server
-	info.Position = event.Position{}
-	err := h.conns.use(ctx, func(s *source.Server) error {
-		if err := read(s); err != nil {
-			return err
+func (h *requestHandler) queryEndAfter(ctx context.Context, read func(*source.Server) error) (end event.Position, err error) {
+	err = h.conns.use(ctx, func(s *source.Server) (err error) {
+		if err = read(s); err == nil {
+			end, err = server.QueryBinlogEnd(ctx, s, h.server)
 		}
-		return source.InspectBinlogEnd(ctx, s, &info)
+		return err
 	})
-	if err == nil && info.Position.File == "" {
-		err = errors.New("the server reports no binlog position; check that log_bin is on")
-	}
-	return info.Position, err
+	return end, err
 }
 
 func newPendingBarrier(ctx context.Context, job *repairJob) *pendingBarrier {

@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -48,6 +49,16 @@ func Identify(ctx context.Context, conn *source.Server, login source.Config, e s
 	}
 	s.Dump = conn.BinlogConfig(login.At(e), s.Info)
 	return s, nil
+}
+
+// QueryBinlogEnd returns the end of the binlog of the server that info describes.
+func QueryBinlogEnd(ctx context.Context, conn *source.Server, info source.ServerInfo) (event.Position, error) {
+	info.Position = event.Position{}
+	err := source.InspectBinlogEnd(ctx, conn, &info)
+	if err == nil && info.Position.File == "" {
+		err = errors.New("the server reports no binlog position; check that log_bin is on")
+	}
+	return info.Position, err
 }
 
 // Inspect reads the facts about the binlog and, if cfg has a list of servers, the replication state.

@@ -2,7 +2,6 @@ package children
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"cdcd/internal/mark"
 	"cdcd/internal/position/errant"
 	"cdcd/internal/problem/stall"
+	"cdcd/internal/server"
 	"cdcd/internal/verify/keyed"
 	"cdcd/retry"
 	"cdcd/source"
@@ -147,7 +147,7 @@ func (v *viewer) renew(ctx context.Context) (interval time.Duration, err error) 
 func (v *viewer) awaitCatchUp(ctx context.Context) error {
 	var end event.Position
 	err := v.useSpare(ctx, func(ctx context.Context, s *source.Server) (err error) {
-		end, err = v.queryEnd(ctx, s)
+		end, err = server.QueryBinlogEnd(ctx, s, v.cfg.Server)
 		return err
 	})
 	v.lagging = err != nil || !v.awaitStream(ctx, end)
@@ -234,7 +234,7 @@ func (v *viewer) open(ctx context.Context) (*view, error) {
 			return err
 		}
 		if isMySQL {
-			opened.high, err = v.queryEnd(ctx, s)
+			opened.high, err = server.QueryBinlogEnd(ctx, s, v.cfg.Server)
 			return err
 		}
 		opened.high, err = s.SnapshotPosition(ctx)
@@ -246,16 +246,6 @@ func (v *viewer) open(ctx context.Context) (*view, error) {
 	}
 	opened.Server, v.spare = v.spare, nil
 	return opened, nil
-}
-
-func (v *viewer) queryEnd(ctx context.Context, s *source.Server) (event.Position, error) {
-	info := v.cfg.Server
-	info.Position = event.Position{}
-	err := source.InspectBinlogEnd(ctx, s, &info)
-	if err == nil && info.Position.File == "" {
-		err = errors.New("the server reports no binlog position")
-	}
-	return info.Position, err
 }
 
 // resolve finds the children of the cascades before limit, which is nil for all, and ends the current view.
