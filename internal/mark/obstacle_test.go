@@ -25,7 +25,7 @@ func (r routes) newRecorder(finalized bool) *Recorder {
 	for name := range r {
 		tables = append(tables, &schema.Table{ID: tableID(name)})
 	}
-	recorder.SetTables(tables, nil)
+	recorder.SetTables(tables, nil, nil)
 	return recorder
 }
 
@@ -75,6 +75,20 @@ func TestSetObstacles_KeepsLaterCause(t *testing.T) {
 		r.SetObstacles(o, c.through, map[Reason]Obstacle{Values: c.found})
 		if m := r.List()[0]; m.Remedy() != c.want || m.Serial != serial {
 			t.Errorf("got %+v, want %s", m, c.want)
+		}
+	}
+}
+
+func TestSetTables_KeepsObstacleOfSameConfiguration(t *testing.T) {
+	o := Output{Table: tableID("a")}
+	for verified, want := range map[bool]Remedy{true: BySnapshot, false: ByRepair} {
+		r := routes{"a": {topic: "a"}}.newRecorder(true)
+		r.Add(Of(Values, o.Table), "cause")
+		r.SetObstacles(o, r.set.serial, map[Reason]Obstacle{Values: {Reason: "unmappable"}})
+		r.EndSession()
+		r.SetTables([]*schema.Table{{ID: o.Table}}, nil, map[Output]bool{o: verified})
+		if got := r.List()[0].Remedy(); got != want {
+			t.Errorf("verified %t: got %s, want %s", verified, got, want)
 		}
 	}
 }

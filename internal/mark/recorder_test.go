@@ -116,7 +116,7 @@ func (g *rig) crash() {
 	})
 	g.check(g.Load(g.t.Context()))
 	g.check(g.Attach(g.t.Context(), g.topic, g.topic.stamp))
-	g.SetTables([]*schema.Table{{ID: tableID("a")}, {ID: tableID("b")}}, map[schema.ID]schema.Version{tableID("early"): 5, tableID("late"): 6})
+	g.SetTables([]*schema.Table{{ID: tableID("a")}, {ID: tableID("b")}}, map[schema.ID]schema.Version{tableID("early"): 5, tableID("late"): 6}, nil)
 	g.check(g.Sync(g.t.Context()))
 }
 
@@ -279,7 +279,7 @@ func TestRecorder_ManyMarksAddNothingToCommit(t *testing.T) {
 	for i := range tables {
 		tables[i] = &schema.Table{ID: tableID(fmt.Sprint("t", i))}
 	}
-	g.SetTables(tables, nil)
+	g.SetTables(tables, nil, nil)
 	g.commit(OfAll(Skipped))
 	writes, pages := g.raft.writes, g.topic.writes
 	g.check(g.Sync(t.Context()))

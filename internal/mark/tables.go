@@ -57,8 +57,9 @@ func (r *Recorder) describe(m Mark) Mark {
 }
 
 // SetTables begins a session with the captured tables at its position. dropped has the schema version
-// that removed each former table. Marks of all outputs are divided among the tables.
-func (r *Recorder) SetTables(tables []*schema.Table, dropped map[schema.ID]schema.Version) {
+// that removed each former table. Marks of all outputs are divided among the tables. It drops the obstacles
+// that an edit can remove, except for the outputs that were verified with the current configuration.
+func (r *Recorder) SetTables(tables []*schema.Table, dropped map[schema.ID]schema.Version, verified map[Output]bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.tables, r.uses = map[schema.ID]*schema.Table{}, nil
@@ -79,7 +80,8 @@ func (r *Recorder) SetTables(tables []*schema.Table, dropped map[schema.ID]schem
 			continue
 		}
 		m = r.set.marks[m.Key]
-		if m.Obstacle.dependsOnConfiguration() {
+		// A start can also find that the server has no excluded sources.
+		if m.Obstacle.dependsOnConfiguration() && (!verified[m.Output] || m.Obstacle.Reason == frozen.ExcludedSources) {
 			m.Obstacle = Obstacle{}
 		}
 		r.refresh(m)

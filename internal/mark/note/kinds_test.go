@@ -131,7 +131,7 @@ func newRecorder(s sample, value string) *mark.Recorder {
 	return r
 }
 
-func beginSession(r *mark.Recorder) { r.SetTables([]*schema.Table{{ID: table}, {ID: other}}, nil) }
+func beginSession(r *mark.Recorder) { r.SetTables([]*schema.Table{{ID: table}, {ID: other}}, nil, nil) }
 
 func TestKinds(t *testing.T) {
 	forEachKind(t, func(t *testing.T, s sample) {

@@ -57,7 +57,7 @@ func playStep(t *testing.T, s *Scheduler, step string) {
 		for _, name := range strings.TrimPrefix(step, "tables=") {
 			tables = append(tables, &schema.Table{ID: outputNamed(string(name)).Table})
 		}
-		marks.SetTables(tables, nil)
+		marks.SetTables(tables, nil, nil)
 		(&surveyor{Scheduler: s}).refresh(time.Now())
 	}
 }
@@ -190,5 +190,16 @@ func TestLoad_MarksUnreadableRecord(t *testing.T) {
 	note.Verification.Of(o).Set(s.cfg.Marks, []byte(`{"partial":true,"deletes":"many"}`))
 	if r := s.load(o); r.Partial || r.Output != o || !s.cfg.Marks.Has(mark.Key{Output: o, Reason: mark.Source}) {
 		t.Errorf("got the record %+v and the marks %v", r, s.cfg.Marks.List())
+	}
+}
+
+func TestFindHandled_NeedsSameConfiguration(t *testing.T) {
+	s := New(Config{Host: Host{Identity: "current"}, Marks: mark.NewRecorder(mark.Config{Scope: oneTopic{}, Logger: zap.NewNop()})})
+	playStep(t, s, "tables=abc")
+	for name, h := range map[string]handled{"a": {Identity: "current", Through: 1}, "b": {Identity: "former", Through: 1}, "c": {}} {
+		s.update(outputNamed(name), func(r *record) { r.Handled, r.Partial = h, true })
+	}
+	if got := s.FindHandled(); !got[outputNamed("a")] || got[outputNamed("b")] || got[outputNamed("c")] {
+		t.Errorf("got %v, want only table a", got)
 	}
 }

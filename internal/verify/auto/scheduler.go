@@ -120,6 +120,17 @@ func (s *Scheduler) load(o mark.Output) record {
 	return r
 }
 
+// FindHandled returns the outputs whose marks a run with the current configuration could not clear. No
+// further run would find their obstacles again.
+func (s *Scheduler) FindHandled() map[mark.Output]bool {
+	outputs := map[mark.Output]bool{}
+	for o := range note.Verification.Keys(s.cfg.Marks) {
+		h := s.load(o).Handled
+		outputs[o] = h != handled{} && h.Identity == s.cfg.Identity
+	}
+	return outputs
+}
+
 // update changes the record of an output. The change is durable before the connector's next commit.
 func (s *Scheduler) update(o mark.Output, change func(*record)) {
 	s.mu.Lock()

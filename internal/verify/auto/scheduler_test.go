@@ -31,7 +31,7 @@ func (changeTopics) Outputs(t *schema.Table, _ mark.Reason) []mark.Output {
 func TestScheduler_SurvivesPanics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		marks := mark.NewRecorder(mark.Config{Scope: changeTopics{}, Logger: zap.NewNop()})
-		marks.SetTables([]*schema.Table{{ID: outputNamed("t").Table}}, nil)
+		marks.SetTables([]*schema.Table{{ID: outputNamed("t").Table}}, nil, nil)
 		counter := func() *prometheus.CounterVec {
 			return prometheus.NewCounterVec(prometheus.CounterOpts{Name: "c"}, []string{"label"})
 		}
