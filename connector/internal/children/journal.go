@@ -3,6 +3,7 @@ package children
 import (
 	"slices"
 	"sort"
+	"time"
 
 	"cdcd/binlog"
 	"cdcd/event"
@@ -77,8 +78,16 @@ func (j *journal) trim(v *view) {
 	j.committed = slices.Delete(j.committed, 0, n)
 }
 
-func (j *journal) hasGap() bool {
-	return slices.ContainsFunc(j.committed, func(t *txn) bool { return t.gap })
+// maxViewAge returns the time after which a trimmed journal needs another view.
+func (j *journal) maxViewAge() time.Duration {
+	switch {
+	// MariaDB can send a cascade to the stream before a new view contains it.
+	case slices.ContainsFunc(j.committed, func(t *txn) bool { return t.unresolved }):
+		return 0
+	case slices.ContainsFunc(j.committed, func(t *txn) bool { return t.gap }):
+		return gapInterval
+	}
+	return renewalInterval
 }
 
 // batch is the part of a journal that ends with the cascades which one view serves.

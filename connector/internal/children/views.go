@@ -137,10 +137,7 @@ func (v *viewer) renew(ctx context.Context) (interval time.Duration, err error) 
 		v.lagging = err == nil
 		return 0, err
 	}
-	if v.trimJournals() {
-		return gapInterval, nil
-	}
-	return renewalInterval, nil
+	return v.trimJournals(), nil
 }
 
 // awaitCatchUp clears v.lagging if the stream reaches the end of the binlog in time.
@@ -177,18 +174,19 @@ func (v *viewer) setRecording(on bool) {
 	}
 }
 
-// trimJournals frees what the current view contains, and reports whether a gap remains.
-func (v *viewer) trimJournals() (hasGap bool) {
+// trimJournals frees what the current view contains, and returns the time until the remainder needs another.
+func (v *viewer) trimJournals() time.Duration {
 	v.mu.Lock()
 	defer v.mu.Unlock()
+	interval := renewalInterval
 	for _, f := range v.families {
 		if f.journal != nil {
 			f.journal.trim(v.current)
-			hasGap = hasGap || f.journal.hasGap()
+			interval = min(interval, f.journal.maxViewAge())
 		}
 	}
 	v.measure()
-	return hasGap
+	return interval
 }
 
 // useSpare calls use with v.spare, which it opens if necessary, and closes after an error.
