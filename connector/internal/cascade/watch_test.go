@@ -178,6 +178,14 @@ func TestWatch_Backlog(t *testing.T) {
 		f.read("p c>p g>c")
 		f.wantMarks("g")
 	})
+	runCase(t, "unread XA branch", func(f *fixture) {
+		f.Unread()
+		f.read("p c>p g>c")
+		f.wantMarks("c", "g")
+		if got := f.Unarchived().Outputs; len(got) > 0 {
+			f.t.Errorf("got the outputs %v for an archived transaction, although all parents are captured", got)
+		}
+	})
 	runCase(t, "overflow", func(f *fixture) {
 		for i := range 300 {
 			f.change(strconv.Itoa(i))
