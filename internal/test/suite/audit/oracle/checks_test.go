@@ -129,18 +129,24 @@ func TestChecks_RepairsOfInexactValues(t *testing.T) {
 }
 
 func TestChecks_EarlierEncoding(t *testing.T) {
-	r, err := Debezium.Parse([]byte(`{"payload":{"id":1}}`), []byte(`{"payload":{"after":{"id":1,"v":"Bw=="}},
-		"schema":{"fields":[{"field":"after","fields":[{"field":"v","name":"org.apache.kafka.connect.data.Decimal"}]}]}}`))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for want, table := range map[Outcome]*Table{
-		Right: newTable(Debezium, "decimal(12,0)", "1:7"), Inexact: newTable(Debezium, "double", "1:7"), Different: newTable(Debezium, "double", "1:8"),
+	for _, c := range []struct{ value, schema, sameType, otherType string }{
+		{`"Bw=="`, `"name":"org.apache.kafka.connect.data.Decimal"`, "decimal(12,0)", "double"},
+		{"7", `"type":"int16"`, "int", "float"},
+		{"7", `"type":"float"`, "float", "int"},
 	} {
-		var tp Topic
-		tp.Apply(r)
-		if compared := tp.Compare(table); len(compared.find(want)) != 1 {
-			t.Errorf("got %+v, want %s", compared.keys, want)
+		r, err := Debezium.Parse([]byte(`{"payload":{"id":1}}`), []byte(`{"payload":{"after":{"id":1,"v":`+c.value+`}},
+			"schema":{"fields":[{"field":"after","fields":[{"field":"v",`+c.schema+`}]}]}}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for want, table := range map[Outcome]*Table{
+			Right: newTable(Debezium, c.sameType, "1:7"), Inexact: newTable(Debezium, c.otherType, "1:7"), Different: newTable(Debezium, c.otherType, "1:8"),
+		} {
+			var tp Topic
+			tp.Apply(r)
+			if compared := tp.Compare(table); len(compared.find(want)) != 1 {
+				t.Errorf("%s: got %+v, want %s", c.schema, compared.keys, want)
+			}
 		}
 	}
 	for columnType, want := range map[string]Outcome{"bit(8)": Right, "bit(9)": Inexact} {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"cdcd/internal/test/env/sqlgen"
 )
@@ -67,12 +68,16 @@ func (im image) encoding(f Format, c *sqlgen.Column) Encoding {
 	return f.Encoding(c)
 }
 
-// hasEarlierEncoding reports whether a value is that of a former DECIMAL, or of a BIT with another number of bytes.
+// hasEarlierEncoding reports whether a value is that of a former numeric type, or of a BIT with another number of bytes.
 func (im image) hasEarlierEncoding(f Format, c *sqlgen.Column) bool {
 	text, ok := im.fields[c.Name].(string)
 	switch im.encoding(f, c).kind {
 	case "unscaled":
 		return ok && Kind(c) != "decimal"
+	case "integer":
+		return !strings.HasSuffix(f.Encoding(c).kind, "integer")
+	case "float":
+		return Kind(c) != "float" && Kind(c) != "double"
 	case "bit":
 		bits, _ := Size(c)
 		b, _ := base64.StdEncoding.DecodeString(text)
