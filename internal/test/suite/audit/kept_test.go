@@ -13,6 +13,7 @@ import (
 	"golang.org/x/text/transform"
 
 	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/suite/audit/oracle"
 	"cdcd/internal/test/suite/audit/scenario"
 	"cdcd/internal/test/suite/audit/workload"
 )
@@ -60,7 +61,8 @@ func TestKept(t *testing.T) {
 	runs.Wait()
 }
 
-func replay(r *run, scenarios map[string]scenario.Scenario) {
+// replay requires that each scenario ends with its expected finding, or with one of the alternatives.
+func replay(r *run, scenarios map[string]scenario.Scenario, alternatives ...oracle.Check) {
 	families, rounds := map[string]*family{}, 0
 	for name, s := range scenarios {
 		f := r.addFamily()
@@ -81,7 +83,7 @@ func replay(r *run, scenarios map[string]scenario.Scenario) {
 		case got == nil && want.Fails != "":
 			r.t.Errorf("%s passes; if the fault is fixed, remove its switch and the line \"fails %s\"", name, want.Fails)
 		case got == nil:
-		case got.Check != want.Fails || len(f.history.Rounds) != len(want.Rounds):
+		case (got.Check != want.Fails && !slices.Contains(alternatives, got.Check)) || len(f.history.Rounds) != len(want.Rounds):
 			r.t.Errorf("%s: %s in round %d: %s", name, got.Check, len(f.history.Rounds), got.Text)
 		default:
 			r.t.Logf("%s fails as expected: %s: %s", name, got.Check, got.Text)

@@ -24,7 +24,8 @@ func TestMutants_Lookups(t *testing.T) {
 			s := scenarios[name]
 			s.Fails = oracle.Unreported
 			scenarios[name] = s
-			replay(startRun(t, daemontest.BuildMutant(t, bug), kafka, s.Settings, newTally()), scenarios)
+			// The mutant may clear the mark before or after the first check.
+			replay(startRun(t, daemontest.BuildMutant(t, bug), kafka, s.Settings, newTally()), scenarios, oracle.FalselyClear)
 		})
 	}
 }
