@@ -38,7 +38,7 @@ func forecastRepair(w *world, topic, table string) forecast {
 		f.refusal = "no key"
 	case (s["drops"] == "updates" || (s["drops"] == "filtered" && s.isFiltered(topic))) && topic != contractTopic:
 		f.refusal = "skipped updates"
-	case (w.ledger.mayBeUnknown(table) || w.trace.occurred("option", "captured-ddl=on")) && isUnknown(w, table):
+	case (w.ledger.mayBeUnknown(table) || w.trace.occurred("option", "captured-ddl=on") || mayBeUnproven(w, table)) && isUnknown(w, table):
 		f.refusal = "unknown definition"
 	case hasKeylessRecords(w, topic) && markedDefects(w, topic) != 0 && f.keepsKeys:
 		f.refusal = "irreplaceable"
@@ -50,6 +50,12 @@ func forecastRepair(w *world, topic, table string) forecast {
 		f.refusal = "alternating producers"
 	}
 	return f
+}
+
+// mayBeUnproven reports whether a rewind may have crossed the rename of a table. It proves only the
+// definitions of the tables that are captured at the time.
+func mayBeUnproven(w *world, table string) bool {
+	return w.ledger.wasRenamed(table) && w.trace.occurred("action", "rewind") && w.trace.occurred("action", "edit-tables")
 }
 
 // isUnknown reports whether the connector lacks the definition of a table.
