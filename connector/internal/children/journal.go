@@ -3,7 +3,6 @@ package children
 import (
 	"slices"
 	"sort"
-	"time"
 
 	"cdcd/binlog"
 	"cdcd/event"
@@ -78,16 +77,10 @@ func (j *journal) trim(v *view) {
 	j.committed = slices.Delete(j.committed, 0, n)
 }
 
-// maxViewAge returns the time after which a trimmed journal needs another view.
-func (j *journal) maxViewAge() time.Duration {
-	switch {
-	// MariaDB can send a cascade to the stream before a new view contains it.
-	case slices.ContainsFunc(j.committed, func(t *txn) bool { return t.unresolved }):
-		return 0
-	case slices.ContainsFunc(j.committed, func(t *txn) bool { return t.gap }):
-		return gapInterval
-	}
-	return renewalInterval
+// needsLaterView reports whether a trimmed journal has a gap or an unresolved cascade. MariaDB can send a
+// transaction to the stream before a new view contains it.
+func (j *journal) needsLaterView() bool {
+	return slices.ContainsFunc(j.committed, func(t *txn) bool { return t.gap || t.unresolved })
 }
 
 // batch is the part of a journal that ends with the cascades which one view serves.

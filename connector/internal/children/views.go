@@ -182,7 +182,9 @@ func (v *viewer) trimJournals() time.Duration {
 	for _, f := range v.families {
 		if f.journal != nil {
 			f.journal.trim(v.current)
-			interval = min(interval, f.journal.maxViewAge())
+			if f.journal.needsLaterView() {
+				interval = gapInterval
+			}
 		}
 	}
 	v.measure()
