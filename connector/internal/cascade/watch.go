@@ -217,7 +217,11 @@ func (w *Watch) isArchived(id schema.ID) bool {
 }
 
 func (w *Watch) findUnarchived() binlog.Cascade {
-	return w.findUnseen(w.isArchived, "changes may have cascaded from an uncaptured table, whose rows the binlog archive lacks")
+	text := "changes may have cascaded from an uncaptured table, whose rows the binlog archive lacks"
+	if w.mixed {
+		text += ", or from an XA branch that was prepared before a restart"
+	}
+	return w.findUnseen(w.isArchived, text)
 }
 
 // findUnseen returns the possible effect of changes in the parents whose rows the stream does not see.
