@@ -100,7 +100,7 @@ func (s *Start) Committed(ctx context.Context) error {
 	dropped := maps.Clone(s.Dropped)
 	maps.DeleteFunc(dropped, func(id schema.ID, _ schema.Version) bool { return !s.observer.publishesRows(id) })
 	tables := slices.DeleteFunc(s.listTables(), func(t *schema.Table) bool { return !s.observer.publishesRows(t.ID) })
-	s.marks.SetTables(tables, dropped, s.observer.cfg.Verifications.FindHandled())
+	s.marks.SetTables(tables, dropped, s.observer.cfg.Verifications.KeepHandled())
 	if s.State.Split == nil { // otherwise the configuration is not committed yet
 		s.marks.Prune()
 	}

@@ -193,13 +193,16 @@ func TestLoad_MarksUnreadableRecord(t *testing.T) {
 	}
 }
 
-func TestFindHandled_NeedsSameConfiguration(t *testing.T) {
+func TestKeepHandled_NeedsSameConfiguration(t *testing.T) {
 	s := New(Config{Host: Host{Identity: "current"}, Marks: mark.NewRecorder(mark.Config{Scope: oneTopic{}, Logger: zap.NewNop()})})
 	playStep(t, s, "tables=abc")
 	for name, h := range map[string]handled{"a": {Identity: "current", Through: 1}, "b": {Identity: "former", Through: 1}, "c": {}} {
 		s.update(outputNamed(name), func(r *record) { r.Handled, r.Partial = h, true })
 	}
-	if got := s.FindHandled(); !got[outputNamed("a")] || got[outputNamed("b")] || got[outputNamed("c")] {
+	if got := s.KeepHandled(); len(got) != 1 || !got[outputNamed("a")] {
 		t.Errorf("got %v, want only table a", got)
+	}
+	if got := s.load(outputNamed("b")).Handled; got != (handled{}) {
+		t.Errorf("got %+v, which would prevent a run after the former configuration returns", got)
 	}
 }

@@ -120,13 +120,18 @@ func (s *Scheduler) load(o mark.Output) record {
 	return r
 }
 
-// FindHandled returns the outputs whose marks a run with the current configuration could not clear. No
-// further run would find their obstacles again.
-func (s *Scheduler) FindHandled() map[mark.Output]bool {
+// KeepHandled returns the outputs whose marks a run with the current configuration could not clear, so that a
+// start keeps their obstacles. The marks of the others become due, even if their configuration returns.
+func (s *Scheduler) KeepHandled() map[mark.Output]bool {
 	outputs := map[mark.Output]bool{}
 	for o := range note.Verification.Keys(s.cfg.Marks) {
-		h := s.load(o).Handled
-		outputs[o] = h != handled{} && h.Identity == s.cfg.Identity
+		switch h := s.load(o).Handled; {
+		case h == handled{}:
+		case h.Identity == s.cfg.Identity:
+			outputs[o] = true
+		default:
+			s.update(o, func(r *record) { r.Handled = handled{} })
+		}
 	}
 	return outputs
 }
