@@ -1842,6 +1842,10 @@
       remedy: >-
         cdcd cannot read the binlog that was written during the snapshot, because it was purged, or is too long to read inside a keyless table's Kafka transaction. If a captured table was swapped in that time, [repair its topic](guides/runbook.md#repair-the-topics).
     - match:
+        - "a keyless table is read again after its streamed changes"
+      remedy: >-
+        The table was truncated during an interrupted initial snapshot. Remove the duplicates in the consumers, and dismiss the mark.
+    - match:
         - "deletes may be lost if the connector restarts again"
       remedy: >-
         If the connector restarts before the snapshot ends, [repair the topics](guides/runbook.md#repair-the-topics) afterwards. Run `cdcd cluster finalize` to prevent this.

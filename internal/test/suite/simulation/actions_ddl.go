@@ -13,7 +13,7 @@ func ddlActions() []action {
 		{name: "alter-values", weight: 2, args: table, then: []string{"snapshot", "wait"}, run: inApplication(alterValues)},
 		{name: "replace", weight: 1, args: table, risks: endsSnapshots | outdatesRecords, run: inApplication(replaceTable)},
 		{name: "hidden-alter", weight: 3, args: table, risks: endsSnapshots | outdatesRecords, run: inApplication(alterWithoutLog)},
-		{name: "truncate", weight: 1, args: table, run: inApplication(func(w *world, args arguments) { removeRows(w, "TRUNCATE", args[0]) })},
+		{name: "truncate", weight: 1, args: table, run: inApplication(truncate)},
 		{name: "drop", weight: 1, args: table, then: []string{"create"}, risks: endsSnapshots | outdatesRecords, run: inApplication(func(w *world, args arguments) { removeRows(w, "DROP", args[0]) })},
 		{name: "create", args: table, run: inApplication(func(w *world, args arguments) { ensureTable(w, args[0], w.app.createTable(args[0])) })},
 		{name: "rename", weight: 2, args: table, then: []string{"rename-back"}, risks: endsSnapshots | outdatesRecords, run: inApplication(func(w *world, args arguments) { moveRows(w, args[0], movedName(args[0])) })},
@@ -27,6 +27,15 @@ func runDDL(w *world, table, statement string) {
 }
 
 func dropTable(w *world, table string) { runDDL(w, table, "DROP TABLE IF EXISTS "+table) }
+
+func truncate(w *world, args arguments) {
+	table := args[0]
+	removeRows(w, "TRUNCATE", table)
+	// A filter may drop inserts, so an initial snapshot reads the table again after the streamed rows.
+	if w.cluster.settings.properties()["transforms"] != "" && w.ledger.progress.firstUnread() == 0 {
+		w.ledger.declare(damage{source: "truncate", defects: reread, evidence: byNothing, table: table, through: untilCaughtUp})
+	}
+}
 
 // removeRows truncates or drops a table.
 func removeRows(w *world, verb, table string) {
