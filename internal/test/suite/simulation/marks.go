@@ -76,7 +76,7 @@ func admissionOf(s settings, key mark.Key) damage {
 func (o *observer) onMark(s settings, key mark.Key, cause string) {
 	o.trace.count("mark", string(key.Reason))
 	isMarkerDoubt := o.losesMarkers && (strings.Contains(cause, "so its changes may repeat") || strings.Contains(cause, "an abort has replaced it"))
-	if !isMarkerDoubt && !o.explainsMark(s, key) && !o.explainsUncompared(key, cause) {
+	if !isMarkerDoubt && !o.explainsMark(s, key) && !o.explainsUncompared(key, cause) && !o.explainsUnread(s, key, cause) {
 		o.trace.violate("mark without a cause", "%s of %s: %s", key.Reason, key.Output, cause)
 	}
 	admitted := admissionOf(s, key)
@@ -122,6 +122,12 @@ func (o *observer) explainsUncompared(key mark.Key, cause string) bool {
 	purges := []string{"purge", "expire", "reload-replica", "restore", "failover"}
 	isAboutHistory := strings.Contains(cause, "restore") || strings.Contains(cause, "the replica was rebuilt")
 	return key.Reason == mark.Unverified && isAboutHistory && o.ledger.wasTouched(key.Output.Table.String(), purges)
+}
+
+// explainsUnread reports whether a child's mark is about an XA branch, which a new dump may not have reread.
+func (o *observer) explainsUnread(s settings, key mark.Key, cause string) bool {
+	isChild := s.isOn("foreign-key") && strings.HasPrefix(key.Output.Table.String(), childTable)
+	return key.Reason == mark.Cascade && isChild && strings.Contains(cause, "an XA branch that was prepared") && o.trace.occurred("action", "prepare")
 }
 
 // parseMarks returns the marks that a markedMessage or an unverifiedMessage names.
