@@ -51,15 +51,16 @@ type traffic struct {
 	r        *rand.Rand
 	captured []string
 	early    bool // the initial snapshot may be unfinished
-	// A snapshot of MySQL with GTIDs omits the rows that change while its view opens. Only for inserted rows
-	// can the checker distinguish that from a loss.
+	// A snapshot of MySQL with GTIDs, or of MariaDB with several threads, omits the rows that change while its
+	// view opens. Only for inserted rows can the checker distinguish that from a loss.
 	onlyInserts bool
 }
 
 // startTraffic spreads transactions over a period, until the captured tables have had a number of changes.
 func startTraffic(w *world, args arguments, early bool) {
 	s, outputs := w.cluster.settings, w.cluster.settings.outputs()
-	t := traffic{app: w.app, r: rand.New(rand.NewPCG(uint64(args.number(2)), 0)), early: early, onlyInserts: early && s["server"] == "mysql"}
+	hasWindow := s["server"] == "mysql" || (s["server"] == "mariadb" && s.isOn("threads"))
+	t := traffic{app: w.app, r: rand.New(rand.NewPCG(uint64(args.number(2)), 0)), early: early, onlyInserts: early && hasWindow}
 	t.captured = slices.DeleteFunc(baseTables(), func(table string) bool { return outputs[s.changeTopic(table)] == "" })
 	w.app.submit(func() {
 		for left := args.number(0); left > 0; {
