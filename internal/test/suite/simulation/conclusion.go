@@ -141,7 +141,8 @@ func writeStrictly(w *world) {
 func isMarkOfRefusal(w *world, m mark.Mark) bool {
 	topic, table := topicOf(w.cluster.settings, m.Output), m.Output.Table.String()
 	if m.KeyChanged { // if the connector did not read the DDL, it compares the keys before the next record
-		if w.ledger.wasTouched(table, []string{"alter-key"}) && w.trace.occurred("effect", "hidden-undo") {
+		mayMissDDL := w.trace.occurred("effect", "hidden-undo") || w.ledger.wasTouched(table, []string{"returned"})
+		if mayMissDDL && w.ledger.wasTouched(table, []string{"alter-key"}) {
 			return true
 		}
 		return !w.journal.hasKey(table) && slices.ContainsFunc(w.broker.read(w.ctx, topic), func(r *kgo.Record) bool { return r.Key != nil })
