@@ -89,10 +89,13 @@ func removeCauseOfLetters(w *world) (acted bool) {
 	return acted
 }
 
-// deleteBlockedTopics follows the runbook for a hanging transaction that a connector without transactions cannot end.
+// deleteBlockedTopics follows the runbook for a hanging transaction that the connector cannot end, because it
+// uses no transactions, or has lost every record of that one.
 func deleteBlockedTopics(w *world) (acted bool) {
+	lostState := w.trace.occurred("action", "lose-data-dir") && w.trace.occurred("action", "lose-state-topic")
+	cannotEnd := w.trace.occurred("effect", "lost-marker") && (lostState || w.trace.occurred("option", "delivery=at-least-once"))
 	for topic, table := range w.cluster.settings.outputs() {
-		if w.trace.occurred("effect", "lost-marker") && w.trace.occurred("option", "delivery=at-least-once") && w.broker.findOpenOffset(topic, 0) >= 0 {
+		if cannotEnd && w.broker.findOpenOffset(topic, 0) >= 0 {
 			beginRebuild(w, table)
 			acted = true
 		}
