@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cdcd/internal/test/env/virtual"
+	"cdcd/sink/target"
 )
 
 func databaseFaults() []action {
@@ -119,11 +120,14 @@ func undoOperations(w *world, kept stamp, undo func()) {
 	})
 }
 
-// mayForgetPublished reports whether an at-least-once connector has stored no transaction after an
-// operation. It may have published some nevertheless.
+// mayForgetPublished reports whether a connector with at-least-once delivery, or with a lost state topic, has
+// stored no transaction after an operation. It may have published some nevertheless.
 func mayForgetPublished(w *world, kept stamp) bool {
-	stored := w.ledger.progress.stored.Load()
-	if stored == nil || stored.Position.IsZero() || !w.trace.occurred("option", "delivery=at-least-once") {
+	stored, mayLag := w.ledger.progress.stored.Load(), w.trace.occurred("option", "delivery=at-least-once")
+	if w.trace.occurred("action", "lose-state-topic") && w.broker.read(w.ctx, target.StateTopic(connectorName)) == nil {
+		stored, mayLag = new(w.cluster.raft.stored().State), true
+	}
+	if stored == nil || stored.Position.IsZero() || !mayLag {
 		return false
 	}
 	last := w.journal.find(func(o operation) bool { return o.stamp >= kept })
