@@ -120,10 +120,7 @@ func (s *session) handleChangedTables(b *startPoint) {
 		// These rows must follow the stream's record of a TRUNCATE, so they need a blocking snapshot.
 		if streamLacksRows := mayDropInserts(&s.cfg) || b.snapshot.deferred[t.ID]; streamLacksRows && !b.snapshot.missing[t.ID] {
 			queue.AddOnce(jobs.OfInitial(t.ID))
-			if def := b.tracker.Table(t.ID); def != nil && len(def.Key) == 0 { // no later record replaces a repeated one
-				s.marks.Warn(s.log, mark.Of(mark.Removed, t.ID), "a keyless table is read again after its streamed changes, so its topic may have rows twice",
-					zap.Stringer("table", t.ID), zap.String("fix", "remove the duplicates in the consumers, and dismiss the mark"))
-			}
+			s.warnRepeatedRows(b.tracker.Table(t.ID))
 		}
 		// The table may have been renamed to another name of the same contract. A backfill follows the rename.
 		for _, c := range s.cfg.Format.Contracts {
@@ -131,6 +128,14 @@ func (s *session) handleChangedTables(b *startPoint) {
 				queue.AddBackfills(event.Backfill{Table: t.ID, Contract: c.Topic})
 			}
 		}
+	}
+}
+
+// warnRepeatedRows marks a table that is read after its streamed inserts, if no record replaces another. t may be nil.
+func (s *session) warnRepeatedRows(t *schema.Table) {
+	if t != nil && !s.encoder.Keyed(t) && !slices.Contains(s.cfg.Format.Skip, event.Create) {
+		s.marks.Warn(s.log, mark.Of(mark.Skipped, t.ID), "a keyless table is read again after its streamed changes, so its topic may have rows twice",
+			zap.Stringer("table", t.ID), zap.String("fix", "remove the duplicates in the consumers, and dismiss the mark"))
 	}
 }
 

@@ -99,6 +99,8 @@ func (o *observer) explainsMark(s settings, key mark.Key) bool {
 	case key.Reason == mark.Verify:
 		wasFiltered := had("touch") && o.trace.occurred("option", "drops=filtered") && s["drops"] != "filtered"
 		return o.ledger.mayLackChanges(table, topicOf(s, key.Output)) || o.trace.occurred("option", "drops=updates") || wasFiltered
+	case key.Reason == mark.Skipped: // a resumed snapshot reads a truncated or created table again
+		return had(markRules()[mark.Removed].causes...) && o.trace.occurred("snapshot", "resumed") && (table == keylessTable || had("alter-key"))
 	case key.Reason == mark.Source: // without a comparable position, an added table that the history lacks looks restored
 		return had(unfingerprinted, "purge", "expire", "reload-replica") && had("added") && o.trace.occurred("effect", "tracking-edited")
 	case key.Reason == mark.Target: // without raft's history, cdcd cannot name the table of a topic
