@@ -103,12 +103,18 @@ func chooseLossEvidence(next *raft) evidence {
 	return byDoubt
 }
 
-const lostPosition = "lost-position"
+const (
+	lostPosition    = "lost-position"
+	forgottenMarker = "forgotten-marker" // the position was lost after a marker
+)
 
 // losePosition is called if the only copy of the connector's state is lost or replaced. The connector
 // then starts over or rewinds, and forgets its signals.
 func losePosition(w *world, next *raft) {
 	w.trace.count("effect", lostPosition)
+	if w.trace.occurred("effect", "lost-marker") {
+		w.trace.count("effect", forgottenMarker)
+	}
 	w.ledger.touch(lostPosition, "")
 	w.ledger.declareNewSnapshot(lostPosition, untilNextStart)
 	w.ledger.declare(damage{source: lostPosition, evidence: byMark, defects: repeat | unfinished, through: untilNextStart})

@@ -92,8 +92,7 @@ func removeCauseOfLetters(w *world) (acted bool) {
 // deleteBlockedTopics follows the runbook for a hanging transaction that the connector cannot end, because it
 // uses no transactions, or has lost every record of that one.
 func deleteBlockedTopics(w *world) (acted bool) {
-	lostState := w.trace.occurred("action", "lose-data-dir") && w.trace.occurred("action", "lose-state-topic")
-	cannotEnd := w.trace.occurred("effect", "lost-marker") && (lostState || w.trace.occurred("option", "delivery=at-least-once"))
+	cannotEnd := w.trace.occurred("effect", forgottenMarker) || (w.trace.occurred("effect", "lost-marker") && w.trace.occurred("option", "delivery=at-least-once"))
 	for topic, table := range w.cluster.settings.outputs() {
 		if cannotEnd && w.broker.findOpenOffset(topic, 0) >= 0 {
 			beginRebuild(w, table)
@@ -144,8 +143,8 @@ func writeStrictly(w *world) {
 func isMarkOfRefusal(w *world, m mark.Mark) bool {
 	topic, table := topicOf(w.cluster.settings, m.Output), m.Output.Table.String()
 	if m.KeyChanged { // if the connector did not read the DDL, it compares the keys before the next record
-		mayMissDDL := w.trace.occurred("effect", "hidden-undo") || w.ledger.wasTouched(table, []string{"returned"})
-		if mayMissDDL && w.ledger.wasTouched(table, []string{"alter-key"}) {
+		wasHidden := w.ledger.wasTouched(table, []string{"alter-key"}) && w.trace.occurred("effect", "hidden-undo")
+		if wasHidden || w.ledger.wasTouchedInOrder(table, "alter-key", "returned") {
 			return true
 		}
 		return !w.journal.hasKey(table) && slices.ContainsFunc(w.broker.read(w.ctx, topic), func(r *kgo.Record) bool { return r.Key != nil })

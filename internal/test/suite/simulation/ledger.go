@@ -138,6 +138,13 @@ func (l *ledger) wasTouched(table string, causes []string) bool {
 	})
 }
 
+func (l *ledger) wasTouchedInOrder(table, first, second string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	i := slices.Index(l.touches, touch{first, table})
+	return i >= 0 && slices.Contains(l.touches[i:], touch{second, table})
+}
+
 func (l *ledger) countTouches(table, cause string) (n int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
