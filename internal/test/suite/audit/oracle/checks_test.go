@@ -133,6 +133,7 @@ func TestChecks_EarlierEncoding(t *testing.T) {
 		{`"Bw=="`, `"name":"org.apache.kafka.connect.data.Decimal"`, "decimal(12,0)", "double"},
 		{"7", `"type":"int16"`, "int", "float"},
 		{"7", `"type":"float"`, "float", "int"},
+		{"7", `"type":"int32"`, "int", "varchar(9)"},
 	} {
 		r, err := Debezium.Parse([]byte(`{"payload":{"id":1}}`), []byte(`{"payload":{"after":{"id":1,"v":`+c.value+`}},
 			"schema":{"fields":[{"field":"after","fields":[{"field":"v",`+c.schema+`}]}]}}`))

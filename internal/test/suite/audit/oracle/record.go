@@ -68,22 +68,17 @@ func (im image) encoding(f Format, c *sqlgen.Column) Encoding {
 	return f.Encoding(c)
 }
 
-// hasEarlierEncoding reports whether a value is that of a former numeric type, or of a BIT with another number of bytes.
+// hasEarlierEncoding reports whether a field's schema declares the encoding of another type, or whether a BIT
+// has another number of bytes.
 func (im image) hasEarlierEncoding(f Format, c *sqlgen.Column) bool {
-	text, ok := im.fields[c.Name].(string)
-	switch im.encoding(f, c).kind {
-	case "unscaled":
-		return ok && Kind(c) != "decimal"
-	case "integer":
-		return !strings.HasSuffix(f.Encoding(c).kind, "integer")
-	case "float":
-		return Kind(c) != "float" && Kind(c) != "double"
-	case "bit":
+	declared, current := im.encoding(f, c).kind, f.Encoding(c).kind
+	if text, ok := im.fields[c.Name].(string); ok && declared == "bit" && current == "bit" {
 		bits, _ := Size(c)
 		b, _ := base64.StdEncoding.DecodeString(text)
-		return ok && len(b) != (bits+7)/8
+		return len(b) != (bits+7)/8
 	}
-	return false
+	isReal := declared == "float" && current == "double"
+	return im.fields[c.Name] != nil && !isReal && !slices.Contains(strings.Split(current, " or "), declared)
 }
 
 // decodeField returns false, and a text that equals no stored value, unless the field parses as a column of t.
