@@ -31,15 +31,17 @@ type Obstacle struct {
 	// Remedy is ByDeletes, ByRebuild, ByDismissal, or "" for a snapshot if that can end the mark. An
 	// [Unverified] mark has ByRepair, and no Reason, if a repair can rewrite the records that were incomparable.
 	Remedy Remedy `json:"remedy,omitempty"`
+	// Blocking means that Remedy is "", and that no incremental snapshot can read the table.
+	Blocking bool `json:"blocking,omitempty"`
 }
 
 // NeedsRebuild returns the obstacle of a topic whose records only a rebuild removes. An irreplaceable
 // topic has other records that no repair can restore.
 func NeedsRebuild(reason string, irreplaceable bool) Obstacle {
 	if irreplaceable {
-		return Obstacle{reason + ", and a rebuild would lose records, so move the consumers to a new topic", ByDismissal}
+		return Obstacle{Reason: reason + ", and a rebuild would lose records, so move the consumers to a new topic", Remedy: ByDismissal}
 	}
-	return Obstacle{reason, ByRebuild}
+	return Obstacle{Reason: reason, Remedy: ByRebuild}
 }
 
 // Remedy returns the way to end m.
@@ -75,7 +77,8 @@ func (m Mark) allowsSnapshot() bool {
 }
 
 func (m Mark) snapshotCommand(connector string) string {
-	return message.SnapshotCommand(connector, m.Unverifiable == frozen.Keyless || m.Unverifiable == frozen.Unordered, m.Output.Table.String())
+	blocking := m.Unverifiable == frozen.Keyless || m.Unverifiable == frozen.Unordered || m.Obstacle.Blocking
+	return message.SnapshotCommand(connector, blocking, m.Output.Table.String())
 }
 
 // Refusal returns the reason why the remedy is not ByRepair.

@@ -18,6 +18,8 @@ type Traits struct {
 	CanDelete bool
 	// Unmappable is the reason why a repair can only add rows, or "".
 	Unmappable string
+	// Unordered means that only a blocking snapshot can read the table.
+	Unordered bool
 	// RetainsKeys means that the topic is meant to keep the keys of removed rows.
 	RetainsKeys bool
 	// KeySpace holds the constants that distinguish the record keys from those of other tables, or "".
@@ -47,13 +49,13 @@ func (r *Recorder) findObstacle(m Mark, t *schema.Table, traits Traits) Obstacle
 	}
 	switch {
 	case needsDeletes && m.Obstacle.Remedy == ByDismissal: // a verification has found that they do not suffice
-		return Obstacle{cmp.Or(m.Unverifiable, m.Obstacle.Reason), ByDismissal}
+		return Obstacle{Reason: cmp.Or(m.Unverifiable, m.Obstacle.Reason), Remedy: ByDismissal}
 	case needsDeletes && m.Unverifiable != "":
-		return Obstacle{m.Unverifiable, ByDeletes}
+		return Obstacle{Reason: m.Unverifiable, Remedy: ByDeletes}
 	case needsDeletes && r.omitsSources:
-		return Obstacle{frozen.ExcludedSources, ByDeletes}
+		return Obstacle{Reason: frozen.ExcludedSources, Remedy: ByDeletes}
 	case r.omitsSources && m.Obstacle.dependsOnConfiguration(): // a snapshot would publish those changes too
-		return Obstacle{frozen.ExcludedSources, ByDismissal}
+		return Obstacle{Reason: frozen.ExcludedSources, Remedy: ByDismissal}
 	case m.Unverifiable != "": // DDL may be about to make the output verifiable
 		return m.Obstacle
 	}
@@ -105,7 +107,7 @@ func (r *Recorder) SetOmitsSources(omits bool) {
 	r.omitsSources = omits
 }
 
-func clipObstacle(o Obstacle) Obstacle { return Obstacle{Clip(o.Reason), o.Remedy} }
+func clipObstacle(o Obstacle) Obstacle { return Obstacle{Reason: Clip(o.Reason), Remedy: o.Remedy} }
 
 func (r *Recorder) findUse(topic string) *topicUse {
 	if r.uses == nil {

@@ -1,6 +1,7 @@
 package mark
 
 import (
+	"strings"
 	"testing"
 
 	"go.uber.org/zap"
@@ -79,6 +80,18 @@ func TestSetObstacles_KeepsLaterCause(t *testing.T) {
 	}
 }
 
+func TestFixCommand_BlocksForUnorderedTable(t *testing.T) {
+	o := Output{Table: tableID("a")}
+	for _, unordered := range []bool{false, true} {
+		r := routes{"a": {"a", Traits{Unordered: unordered}}}.newRecorder(true)
+		r.Add(Of(Values, o.Table), "cause")
+		r.SetObstacles(o, r.set.serial, map[Reason]Obstacle{Values: {Reason: "unmappable"}})
+		if got := r.List()[0].FixCommand("shop"); !strings.HasPrefix(got, "cdcd snapshot ") || strings.Contains(got, "--blocking") != unordered {
+			t.Errorf("unordered %t: got %q", unordered, got)
+		}
+	}
+}
+
 func TestSetTables_KeepsObstacleOfSameConfiguration(t *testing.T) {
 	o := Output{Table: tableID("a")}
 	for verified, want := range map[bool]Remedy{true: BySnapshot, false: ByRepair} {
@@ -146,7 +159,7 @@ func TestRemedy_NewDoubtNeedsVerification(t *testing.T) {
 	r, o := routes{"a": {topic: "a"}}.newRecorder(true), Output{Table: tableID("a")}
 	doubt := Cause{Reason: Unverified, Outputs: []Output{o}, Alters: true}
 	r.Add(doubt, "cause")
-	r.SetObstacles(o, r.set.serial, map[Reason]Obstacle{Unverified: {"reason", ByDismissal}})
+	r.SetObstacles(o, r.set.serial, map[Reason]Obstacle{Unverified: {Reason: "reason", Remedy: ByDismissal}})
 	first := r.List()[0].Remedy()
 	r.Add(doubt, "cause")
 	if second := r.List()[0].Remedy(); first != ByDismissal || second != ByVerification {
@@ -155,7 +168,7 @@ func TestRemedy_NewDoubtNeedsVerification(t *testing.T) {
 }
 
 func TestRemedy_KeepsObstacleAfterKeyChange(t *testing.T) {
-	for found, want := range map[Obstacle]Remedy{NeedsRebuild("reason", false): ByRebuild, {frozen.ExcludedSources, ByDeletes}: ByDismissal} {
+	for found, want := range map[Obstacle]Remedy{NeedsRebuild("reason", false): ByRebuild, {Reason: frozen.ExcludedSources, Remedy: ByDeletes}: ByDismissal} {
 		r, o := routes{"a": {"a", Traits{CanDelete: true}}}.newRecorder(true), Output{Table: tableID("a")}
 		r.Add(Cause{Reason: Removed, Outputs: []Output{o}, KeyChanged: true}, "cause")
 		r.SetObstacles(o, r.set.serial, map[Reason]Obstacle{Removed: found})

@@ -48,6 +48,7 @@ func (r *Recorder) describe(m Mark) Mark {
 		}
 		if m.Reason.IsDamage() { // only a verification knows the obstacles of the others
 			m.Obstacle = r.findObstacle(m, t, traits)
+			m.Obstacle.Blocking = traits.Unordered && m.Obstacle.Reason != "" && m.Obstacle.Remedy == ""
 		}
 	}
 	if m.Output.IsAll() || !r.HasLevel5() {

@@ -33,7 +33,7 @@ func (s *Scope) Traits(t *schema.Table, o mark.Output) mark.Traits {
 		output, isKafka := analyzer.Output(t, cmp.Or(o.Contract, event.ChangeTopicOnly)), s.cfg.SinkType == ""
 		traits := mark.Traits{
 			Unverifiable: s.explainRefusal(output), CanDelete: output.CanDelete && isKafka, RetainsKeys: output.RetainsKeys, KeySpace: output.KeySpace(),
-			Comparable: output.Refusal == "" && isKafka && s.cfg.Snapshot.Streams(),
+			Comparable: output.Refusal == "" && isKafka && s.cfg.Snapshot.Streams(), Unordered: isUnordered(t),
 		}
 		if _, err := rows.NewKeyMapper(t, output.Key); err != nil && traits.Unverifiable == "" {
 			traits.Unmappable = err.Error()
@@ -71,10 +71,15 @@ func (s *Scope) explainRefusal(o *compare.Output) string {
 	if len(o.Table.Key) == 0 && (custom == nil || len(custom(o.Table)) == 0) {
 		return frozen.Keyless
 	}
-	if _, err := snapshot.NewIncrement(o.Table, "", ""); errors.Is(err, snapshot.ErrNoKey) {
+	if isUnordered(o.Table) {
 		return frozen.Unordered
 	}
 	return reason
+}
+
+func isUnordered(t *schema.Table) bool {
+	_, err := snapshot.NewIncrement(t, "", "")
+	return errors.Is(err, snapshot.ErrNoKey)
 }
 
 // Topic implements [mark.Scope]. It is much faster than Traits, because it is needed for all tables.
