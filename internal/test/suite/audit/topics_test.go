@@ -76,7 +76,7 @@ func (ts *topics) read(format oracle.Format) map[string][]*oracle.Record {
 			ts.tables[c.Topic] = tableID{strings.Split(c.Topic, ".")[1], r.Table}
 		}
 		id := ts.tables[c.Topic]
-		r.Table, r.Partition, r.Offset = id.Name, c.Partition, c.Offset
+		r.Table, r.Partition, r.Offset, r.Partial = id.Name, c.Partition, c.Offset, c.Header("cdcd.unavailable") != ""
 		records[id.DB] = append(records[id.DB], r)
 	}
 	return records

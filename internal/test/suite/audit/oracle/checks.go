@@ -151,7 +151,7 @@ func CheckNeeded(before Comparison, written []*Record) *Finding {
 // isChangedBy reports whether a record does more than repeat the row of its key's last record.
 func (c Comparison) isChangedBy(r *Record) bool {
 	last := c.keys[r.identify(c.table)].record
-	return last == nil || last.keyBytes != r.keyBytes || !reflect.DeepEqual(last.after, r.after)
+	return last == nil || last.keyBytes != r.keyBytes || last.Partial != r.Partial || !reflect.DeepEqual(last.after, r.after)
 }
 
 // CheckHidden requires that a record lacks the column that all the tables hide. It may be that of a helper table.

@@ -128,6 +128,16 @@ func TestChecks_RepairsOfInexactValues(t *testing.T) {
 	}
 }
 
+func TestChecks_RepairOfPartialRecord(t *testing.T) {
+	for partial, want := range map[bool]Check{false: NeedlessWrite, true: ""} {
+		tp, table := &Topic{}, newTable(Init, "int", "1:5")
+		publish(t, tp, "1:5")[0].Partial = partial
+		if got := CheckNeeded(tp.Compare(table), publish(t, tp, "1:5")); checkOf(got) != want {
+			t.Errorf("partial %t: got %v, want %q", partial, got, want)
+		}
+	}
+}
+
 func TestChecks_EarlierEncoding(t *testing.T) {
 	for _, c := range []struct{ value, schema, sameType, otherType string }{
 		{`"Bw=="`, `"name":"org.apache.kafka.connect.data.Decimal"`, "decimal(12,0)", "double"},

@@ -19,6 +19,8 @@ type Record struct {
 	Table     string // "" for a tombstone
 	Partition int32
 	Offset    int64
+	// Partial means that a header lists values that the binlog has omitted. Their NULL may be right by chance.
+	Partial bool
 	// Definitions contains the versions of the table for which the record may have been written.
 	Definitions []*Table
 
