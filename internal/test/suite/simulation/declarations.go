@@ -153,9 +153,6 @@ func declareEdit(o *observer, before, after settings) {
 		l.declare(damage{source: "added table", defects: lost | unfinished, topic: topic, through: untilCaughtUp})
 		l.declare(damage{source: "added table", defects: reread, evidence: byNothing, topic: topic, through: untilCaughtUp})
 	}
-	if differs("prefix") && o.trace.occurred("snapshot", "of "+contractTable) { // an unfinished one restarts for all its outputs
-		l.declare(damage{source: "moved topic", defects: reread, evidence: byNothing, topic: contractTopic, through: untilCaughtUp})
-	}
 	lostWatermarks := !after.hasGTIDs() && before.hasSignalTable() && !after.hasSignalTable()
 	if lostWatermarks || differs("drops", "sources", "snapshot") {
 		l.touch("snapshot-edited", "")

@@ -76,7 +76,7 @@ func admissionOf(s settings, key mark.Key) damage {
 func (o *observer) onMark(s settings, key mark.Key, cause string) {
 	o.trace.count("mark", string(key.Reason))
 	isMarkerDoubt := o.losesMarkers && (strings.Contains(cause, "so its changes may repeat") || strings.Contains(cause, "an abort has replaced it"))
-	if !isMarkerDoubt && !o.explainsMark(s, key) && !o.explainsUncompared(key, cause) && !o.explainsUnread(s, key, cause) {
+	if !isMarkerDoubt && !o.explainsMark(s, key) && !o.explainsCause(s, key, cause) {
 		o.trace.violate("mark without a cause", "%s of %s: %s", key.Reason, key.Output, cause)
 	}
 	admitted := admissionOf(s, key)
@@ -99,8 +99,6 @@ func (o *observer) explainsMark(s settings, key mark.Key) bool {
 	case key.Reason == mark.Verify:
 		wasFiltered := had("touch") && o.trace.occurred("option", "drops=filtered") && s["drops"] != "filtered"
 		return o.ledger.mayLackChanges(table, topicOf(s, key.Output)) || o.trace.occurred("option", "drops=updates") || wasFiltered
-	case key.Reason == mark.Skipped: // a resumed snapshot reads a truncated or created table again
-		return had(markRules()[mark.Removed].causes...) && o.trace.occurred("snapshot", "resumed") && (table == keylessTable || had("alter-key"))
 	case key.Reason == mark.Source: // without a comparable position, an added table that the history lacks looks restored
 		return had(unfingerprinted, "purge", "expire", "reload-replica") && had("added") && o.trace.occurred("effect", "tracking-edited")
 	case key.Reason == mark.Target: // without raft's history, cdcd cannot name the table of a topic
@@ -118,18 +116,34 @@ func (o *observer) explainsMark(s settings, key mark.Key) bool {
 	return false
 }
 
-// explainsUncompared reports whether a doubt is about a restore or a rebuilt replica, and a server may have lost
-// the evidence against one.
-func (o *observer) explainsUncompared(key mark.Key, cause string) bool {
-	purges := []string{"purge", "expire", "reload-replica", "restore", "failover"}
-	isAboutHistory := strings.Contains(cause, "restore") || strings.Contains(cause, "the replica was rebuilt")
-	return key.Reason == mark.Unverified && isAboutHistory && o.ledger.wasTouched(key.Output.Table.String(), purges)
+// explainsCause is like explainsMark for the marks that the scenario justifies only with a certain cause.
+func (o *observer) explainsCause(s settings, key mark.Key, cause string) bool {
+	table := key.Output.Table.String()
+	had := func(causes ...string) bool { return o.ledger.wasTouched(table, causes) }
+	switch {
+	case key.Reason == mark.Unverified && (strings.Contains(cause, "restore") || strings.Contains(cause, "the replica was rebuilt")):
+		return had("purge", "expire", "reload-replica", "restore", "failover") // a server may have lost the evidence against it
+	case key.Reason == mark.Skipped && strings.Contains(cause, "a keyless table is read again"):
+		return had(markRules()[mark.Removed].causes...) && o.trace.occurred("snapshot", "resumed") && (table == keylessTable || had("alter-key"))
+	case key.Reason == mark.Cascade && strings.Contains(cause, "an XA branch that was prepared"):
+		o.trace.count("effect", unreadBranch)
+		return s.isOn("foreign-key") && strings.HasPrefix(table, childTable)
+	}
+	return false
 }
 
-// explainsUnread reports whether a child's mark is about an XA branch, which a new dump may not have reread.
-func (o *observer) explainsUnread(s settings, key mark.Key, cause string) bool {
-	isChild := s.isOn("foreign-key") && strings.HasPrefix(key.Output.Table.String(), childTable)
-	return key.Reason == mark.Cascade && isChild && strings.Contains(cause, "an XA branch that was prepared") && o.trace.occurred("action", "prepare")
+// The effects that auditUnread compares.
+const (
+	unreadBranch       = "unread-branch"
+	streamAfterPrepare = "stream-after-prepare"
+)
+
+// auditUnread requires that only a new dump has caused a mark for an unread XA branch. It runs after the scenario, because
+// the dump of a blocking snapshot is not logged before the stream continues.
+func auditUnread(w *world) {
+	if w.trace.occurred("effect", unreadBranch) && !w.trace.occurred("effect", streamAfterPrepare) {
+		w.trace.violate("mark without a cause", "an XA branch counts as unread, although no stream has started after an XA PREPARE")
+	}
 }
 
 // parseMarks returns the marks that a markedMessage or an unverifiedMessage names.

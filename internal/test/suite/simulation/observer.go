@@ -78,6 +78,9 @@ func (o *observer) onLog(source string, e entry) {
 			o.trace.violate("failure without a cause", "%s", e.text)
 		}
 	}
+	if e.message == "streaming" && o.trace.occurred("action", "prepare") {
+		o.trace.count("effect", streamAfterPrepare)
+	}
 	if o.hasStartedOver(e) {
 		o.ledger.forgetUndo()
 		o.trace.expire("effect", "hidden-undo")
@@ -144,6 +147,10 @@ func (o *observer) onStart(s settings) {
 	if previous.settings != nil && s["all-names"] != previous.settings["all-names"] { // it also hides a name that cdcd never linked
 		o.ledger.touch("hiding-edited", secretTable)
 		o.ledger.declareRisks("edit", outdatesRecords, secretTable)
+	}
+	if stored := o.ledger.progress.stored.Load(); stored != nil && hasQueuedSnapshot(*stored) && s["prefix"] != previous.settings["prefix"] {
+		// The snapshot restarts for all outputs of its table.
+		o.ledger.declare(damage{source: "moved topic", defects: reread, evidence: byNothing, topic: contractTopic, through: untilCaughtUp})
 	}
 	if s["snapshot"] == "recovery" {
 		o.ledger.touch("reloaded", "")
