@@ -10,6 +10,7 @@ import (
 	"cdcd/binlog"
 	"cdcd/connector/config"
 	"cdcd/connector/internal/jobs"
+	"cdcd/connector/internal/scope"
 	"cdcd/event"
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/mark"
@@ -131,10 +132,13 @@ func (s *session) handleChangedTables(b *startPoint) {
 	}
 }
 
-// warnRepeatedRows marks a table that is read after its streamed inserts, if no record replaces another. t may be nil.
+// warnRepeatedRows marks the outputs that get rows twice if a table is read after its streamed inserts. t may be nil.
 func (s *session) warnRepeatedRows(t *schema.Table) {
-	if t != nil && !s.encoder.Keyed(t) && !slices.Contains(s.cfg.Format.Skip, event.Create) {
-		s.marks.Warn(s.log, mark.Of(mark.Skipped, t.ID), "a keyless table is read again after its streamed changes, so its topic may have rows twice",
+	if t == nil {
+		return
+	}
+	if outputs := scope.New(&s.cfg).ListAppending(t); outputs != nil {
+		s.marks.Warn(s.log, mark.Cause{Reason: mark.Skipped, Outputs: outputs}, "a table is read again after its streamed changes, so a keyless or event topic may have rows twice",
 			zap.Stringer("table", t.ID), zap.String("fix", "remove the duplicates in the consumers, and dismiss the mark"))
 	}
 }

@@ -3,14 +3,17 @@ package scope
 import (
 	"context"
 	"regexp"
+	"slices"
 	"sync"
 
 	"cdcd/connector/config"
 	"cdcd/connector/internal/routing"
+	"cdcd/event"
 	"cdcd/internal/contract/publish"
 	"cdcd/internal/mark"
 	"cdcd/internal/verify/compare"
 	"cdcd/schema"
+	"cdcd/sink/contract"
 	"cdcd/sink/format"
 )
 
@@ -47,6 +50,23 @@ func (s *Scope) Outputs(t *schema.Table, reason mark.Reason) (outputs []mark.Out
 	for _, c := range s.cfg.Format.Contracts {
 		if publish.SourceOf(c, t.ID) != nil && (!onlyRows || !c.Stream) {
 			outputs = append(outputs, mark.Output{Table: t.ID, Contract: c.Topic})
+		}
+	}
+	return outputs
+}
+
+// ListAppending returns the outputs in which a row of the initial snapshot does not replace the record of
+// its streamed insert.
+func (s *Scope) ListAppending(t *schema.Table) (outputs []mark.Output) {
+	encoder, err := s.encoder()
+	isKeyed := err == nil && encoder.Keyed(t) && !s.isOutbox(t.ID)
+	for _, o := range s.Outputs(t, mark.Skipped) {
+		appends := !isKeyed && !slices.Contains(s.cfg.Format.Skip, event.Create)
+		if o.Contract != "" { // it ignores skipped.operations
+			appends = slices.ContainsFunc(s.cfg.Format.Contracts, func(c *contract.Contract) bool { return c.Topic == o.Contract && c.Stream && c.Backfill })
+		}
+		if appends {
+			outputs = append(outputs, o)
 		}
 	}
 	return outputs

@@ -1842,7 +1842,7 @@
       remedy: >-
         cdcd cannot read the binlog that was written during the snapshot, because it was purged, or is too long to read inside a keyless table's Kafka transaction. If a captured table was swapped in that time, [repair its topic](guides/runbook.md#repair-the-topics).
     - match:
-        - "a keyless table is read again after its streamed changes"
+        - "a table is read again after its streamed changes"
       remedy: >-
         The table was truncated during an interrupted initial snapshot. Remove the duplicates in the consumers, and dismiss the mark.
     - match:
