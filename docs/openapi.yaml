@@ -507,7 +507,7 @@ components:
         obstacle:
           type: object
           description: Why an ordinary repair cannot end the mark, or that an unverified topic needs one (since 0.5)
-          properties: {reason: {type: string}, remedy: {type: string, enum: [delete-extra, rebuild, dismissal, repair]}}
+          properties: {reason: {type: string}, remedy: {type: string, enum: [delete-extra, rebuild, dismissal, repair]}, blocking: {type: boolean, description: Only a blocking snapshot can read the table}}
         steps: {type: array, description: What must precede fix (since 0.5), items: {type: object, properties: {text: {type: string}, command: {type: string}}}}
         fix: {type: string, description: The shell command that repairs or dismisses it}
         waits: {type: boolean, description: The repair waits for the approval that fix gives (since 0.5)}
