@@ -141,7 +141,7 @@ func CheckNeeded(before Comparison, written []*Record) *Finding {
 	for _, r := range written {
 		key := r.identify(before.table)
 		// A repair may repeat a delete, whose before image can contain a hidden value.
-		if was, exists := before.keys[key]; was.outcome == Right || (!exists && before.table.Hidden == "") {
+		if was, exists := before.keys[key]; (was.outcome == Right && !was.record.Partial) || (!exists && before.table.Hidden == "") {
 			return NeedlessWrite.Failf("a repair wrote %d records, including key %s, which was right; before that, %s", len(written), key, before)
 		}
 	}

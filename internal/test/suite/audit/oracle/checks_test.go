@@ -129,11 +129,11 @@ func TestChecks_RepairsOfInexactValues(t *testing.T) {
 }
 
 func TestChecks_RepairOfPartialRecord(t *testing.T) {
-	for partial, want := range map[bool]Check{false: NeedlessWrite, true: ""} {
-		tp, table := &Topic{}, newTable(Init, "int", "1:5")
-		publish(t, tp, "1:5")[0].Partial = partial
-		if got := CheckNeeded(tp.Compare(table), publish(t, tp, "1:5")); checkOf(got) != want {
-			t.Errorf("partial %t: got %v, want %q", partial, got, want)
+	for repair, want := range map[string]Check{"1:5": "", "2:6": NeedlessWrite, "1:5 2:6": NeedlessWrite} {
+		tp, table := &Topic{}, newTable(Init, "int", "1:5 2:6")
+		publish(t, tp, "1:5 2:6")[0].Partial = true
+		if got := CheckNeeded(tp.Compare(table), publish(t, tp, repair)); checkOf(got) != want {
+			t.Errorf("%s: got %v, want %q", repair, got, want)
 		}
 	}
 }
@@ -159,6 +159,11 @@ func TestChecks_EarlierEncoding(t *testing.T) {
 				t.Errorf("%s: got %+v, want %s", c.schema, compared.keys, want)
 			}
 		}
+	}
+	var flags Topic
+	publish(t, &flags, "1:1")
+	if compared := flags.Compare(newTable(Schemaless, "tinyint(1)", "1:1")); len(compared.find(Right)) != 1 {
+		t.Errorf("BOOL: got %+v, want %s", compared.keys, Right)
 	}
 	for columnType, want := range map[string]Outcome{"bit(8)": Right, "bit(9)": Inexact} {
 		var tp Topic

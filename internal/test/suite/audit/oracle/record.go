@@ -80,7 +80,7 @@ func (im image) hasEarlierEncoding(f Format, c *sqlgen.Column) bool {
 		return len(b) != (bits+7)/8
 	}
 	isReal := declared == "float" && current == "double"
-	return im.fields[c.Name] != nil && !isReal && !slices.Contains(strings.Split(current, " or "), declared)
+	return im.fields[c.Name] != nil && declared != current && !isReal && !slices.Contains(strings.Split(current, " or "), declared)
 }
 
 // decodeField returns false, and a text that equals no stored value, unless the field parses as a column of t.

@@ -63,7 +63,7 @@ type Outcome string
 // The first three outcomes are not differences.
 const (
 	Right     Outcome = "right"
-	Inexact   Outcome = "inexact" // right, apart from values that the format does not preserve, that have an earlier encoding, or that may be renamed or omitted
+	Inexact   Outcome = "inexact" // right, apart from values that the format does not preserve, that have an earlier encoding, or that may have been renamed
 	Expired   Outcome = "expired" // retention has deleted the row's last record
 	Missing   Outcome = "missing"
 	Extra     Outcome = "extra"
@@ -178,7 +178,7 @@ func (tp *Topic) compareRow(t *Table, stored Row, r *Record) result {
 		return result{outcome: Different, detail: ": it has the hidden column " + t.Hidden}
 	}
 	published, outcome := after.decode(t), Right
-	if r.Partial || tp.mayBeRenamed(after, t.Hidden) {
+	if tp.mayBeRenamed(after, t.Hidden) {
 		outcome = Inexact
 	}
 	for _, c := range t.Columns {
