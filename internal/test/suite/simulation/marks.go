@@ -123,11 +123,11 @@ func (o *observer) explainsCause(s settings, key mark.Key, cause string) bool {
 	switch {
 	case key.Reason == mark.Unverified && (strings.Contains(cause, "restore") || strings.Contains(cause, "the replica was rebuilt")):
 		return had("purge", "expire", "reload-replica", "restore", "failover") // a server may have lost the evidence against it
-	case key.Reason == mark.Skipped && strings.Contains(cause, "a keyless table is read again"):
+	case key.Reason == mark.Skipped && strings.Contains(cause, "a table is read again"):
 		return had(markRules()[mark.Removed].causes...) && o.trace.occurred("snapshot", "resumed") && (table == keylessTable || had("alter-key"))
 	case key.Reason == mark.Cascade && strings.Contains(cause, "an XA branch that was prepared"):
 		o.trace.count("effect", unreadBranch)
-		return s.isOn("foreign-key") && strings.HasPrefix(table, childTable)
+		return s.isOn("foreign-key") && strings.HasPrefix(table, childTable) && o.trace.occurred("action", "prepare")
 	}
 	return false
 }
@@ -138,7 +138,7 @@ const (
 	streamAfterPrepare = "stream-after-prepare"
 )
 
-// auditUnread requires that only a new dump has caused a mark for an unread XA branch. It runs after the scenario, because
+// auditUnread requires that only a new dump has caused a mark for an unread XA branch. It runs at the end, because
 // the dump of a blocking snapshot is not logged before the stream continues.
 func auditUnread(w *world) {
 	if w.trace.occurred("effect", unreadBranch) && !w.trace.occurred("effect", streamAfterPrepare) {

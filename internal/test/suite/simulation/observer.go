@@ -148,7 +148,7 @@ func (o *observer) onStart(s settings) {
 		o.ledger.touch("hiding-edited", secretTable)
 		o.ledger.declareRisks("edit", outdatesRecords, secretTable)
 	}
-	if stored := o.ledger.progress.stored.Load(); stored != nil && hasQueuedSnapshot(*stored) && s["prefix"] != previous.settings["prefix"] {
+	if stored := o.ledger.progress.stored.Load(); stored != nil && readsTable(stored.Signals, contractTable) && s["prefix"] != previous.settings["prefix"] {
 		// The snapshot restarts for all outputs of its table.
 		o.ledger.declare(damage{source: "moved topic", defects: reread, evidence: byNothing, topic: contractTopic, through: untilCaughtUp})
 	}

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"slices"
 	"time"
 
 	"cdcd/connector"
@@ -84,6 +85,14 @@ func isIdle(status connector.Status) bool {
 
 func hasQueuedSnapshot(s event.State) bool {
 	return s.Signals != nil && len(s.Signals.Tables)+len(s.Signals.Blocking)+len(s.Signals.Backfill) > 0
+}
+
+// readsTable reports whether a snapshot of a table is unfinished. s may be nil.
+func readsTable(s *event.Signals, table string) bool {
+	isBlocking := func(b *event.Blocking) bool {
+		return slices.ContainsFunc(b.Tables, func(t event.BlockingTable) bool { return t.ID.String() == table })
+	}
+	return s != nil && (slices.ContainsFunc(s.Tables, func(t *event.Incremental) bool { return t.ID.String() == table }) || slices.ContainsFunc(s.Blocking, isBlocking))
 }
 
 func hasInitialSnapshot(s event.State) bool { return !s.Snapshot.IsComplete() }

@@ -69,8 +69,8 @@ func run(t *testing.T, s scenario, start backend, onStart func(*trace)) (r resul
 			if settle(w) {
 				auditWrites(w) // first, because it names the cause of a wrong topic
 				audit(w)
-				auditUnread(w)
 				conclude(w)
+				auditUnread(w)
 			}
 			auditWrites(w)
 		})
