@@ -78,18 +78,19 @@ func (t *Tailer) checkSeam(ctx context.Context, start event.Position, next *arch
 		return err
 	}
 	if len(txns) == 0 {
-		t.detour.uncompared = true
-		t.cfg.Marks.Add(mark.OfAll(loss.MarkOf(problem.Uncompared)), "the binlog archive changes to a history that cdcd cannot compare, so a restore would go unnoticed")
+		t.doubtSeam()
 		return nil
 	}
 	server, err := inspectHistory(ctx, t.cfg)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errConnectionLost, problem.Quote(err)) // refreshServer reports a permanent cause
 	}
-	// A primary's first file after a restore begins exactly where the histories part.
+	// A primary's first file after a restore begins where the histories part, unless the backup followed another restore.
 	primary := (position.Facts{ID: start.Server})
-	if strings.HasSuffix(start.File, ".000001") && !server.Galera {
-		txns = slices.DeleteFunc(txns, func(w witness.Txn) bool { return primary.Originated(w.Source()) })
+	isOwn := func(w witness.Txn) bool { return primary.Originated(w.Source()) }
+	restored := strings.HasSuffix(start.File, ".000001") && !server.Galera && slices.ContainsFunc(txns, isOwn)
+	if restored {
+		txns = slices.DeleteFunc(txns, isOwn)
 	}
 	var results []witnessSearch
 	if next == nil {
@@ -108,7 +109,16 @@ func (t *Tailer) checkSeam(ctx context.Context, start event.Position, next *arch
 			return fmt.Errorf("GTID %s identifies another transaction in the archive of an earlier binlog: %w", found.want.GTID, binlogResetError(t.last))
 		}
 	}
+	if err == nil && (restored || !slices.ContainsFunc(results, isFound)) {
+		t.doubtSeam()
+	}
 	return err
+}
+
+// doubtSeam leaves all outputs unverified.
+func (t *Tailer) doubtSeam() {
+	t.detour.uncompared = true
+	t.cfg.Marks.Add(mark.OfAll(loss.MarkOf(problem.Uncompared)), "the binlog archive changes to a history that cdcd cannot compare, so a restore would go unnoticed")
 }
 
 // searchArchive looks for a witness in a range, from the segment in which its transaction begins.
