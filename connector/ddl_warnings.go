@@ -148,6 +148,7 @@ func (w *warningTracker) Adopt(txn schema.Transaction, id schema.ID) []schema.Ch
 	changes := w.Tracker.Adopt(txn, id)
 	if len(changes) > 0 {
 		w.queueLabelChecks(changes, event.Position{}, "")
+		w.s.cascades.Redefine(changes[0].ID)
 		if now := w.Table(id); before != nil && now != nil && before.HasUnknownLabels() && !before.SameLabels(now) {
 			w.s.warnCorrectedLabels(id)
 		} else if before != nil && now != nil {

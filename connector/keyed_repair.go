@@ -39,7 +39,7 @@ func (c *Connector) repairByKey(ctx context.Context, s *session) (stop func()) {
 	}
 }
 
-// awaitKeyed waits for the first attempt to repair by key the causes that the stream has passed. A
+// awaitKeyed waits for an attempt to repair by key the causes that the stream has passed. A
 // verification would otherwise report their keys as differences.
 func (c *Connector) awaitKeyed(ctx context.Context) {
 	if tracer := c.tracer.Load(); tracer != nil {

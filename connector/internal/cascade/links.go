@@ -38,6 +38,13 @@ func (w *Watch) reviseTable(id schema.ID) {
 	}
 }
 
+// Redefine reports that the tracker has replaced the definition of a table without a statement.
+func (w *Watch) Redefine(id schema.ID) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.reviseTable(id)
+}
+
 // Revision returns a number that grows whenever the result of Links may change.
 func (w *Watch) Revision() uint64 { return w.revision.Load() }
 
