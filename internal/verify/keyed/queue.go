@@ -105,6 +105,12 @@ func (q *Queue) enqueue(j *job) error {
 		j = waiting
 	}
 	q.jobs[j.id()] = j
+	q.notify(j)
+	return nil
+}
+
+// notify wakes Run for a waiting job. The caller holds q.mu.
+func (q *Queue) notify(j *job) {
 	if j.due.IsZero() {
 		q.rounds.Request()
 	}
@@ -112,7 +118,6 @@ func (q *Queue) enqueue(j *job) error {
 	case q.wake <- struct{}{}:
 	default:
 	}
-	return nil
 }
 
 // Abandon leaves some claimed causes of a mark to a scan, and logs the reason at most once a minute.
@@ -126,8 +131,19 @@ func (q *Queue) Abandon(key mark.Key, claims int, reason error) {
 	}
 }
 
-// Await waits for the first attempt to repair the lists that have been added.
-func (q *Queue) Await(ctx context.Context) { q.rounds.Await(ctx) }
+// Await waits for an attempt to repair the lists that have been added, except for rejected rows. The caller
+// has seen the stream advance, so it ends the delay after a failure, such as one during a blocking snapshot.
+func (q *Queue) Await(ctx context.Context) {
+	q.mu.Lock()
+	for _, j := range q.jobs {
+		if !j.rejected {
+			j.due = time.Time{}
+			q.notify(j)
+		}
+	}
+	q.mu.Unlock()
+	q.rounds.Await(ctx)
+}
 
 // IsDelayed reports whether some keys cannot be written, or have waited for over a minute. q may be nil.
 func (q *Queue) IsDelayed() bool {
