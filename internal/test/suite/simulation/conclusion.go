@@ -143,7 +143,7 @@ func writeStrictly(w *world) {
 func isMarkOfRefusal(w *world, m mark.Mark) bool {
 	topic, table := topicOf(w.cluster.settings, m.Output), m.Output.Table.String()
 	if m.KeyChanged { // if the connector did not read the DDL, it compares the keys before the next record
-		wasHidden := w.ledger.wasTouched(table, []string{"alter-key"}) && w.trace.occurred("effect", "hidden-undo")
+		wasHidden := w.ledger.wasTouched(table, []string{"alter-key"}) && w.ledger.mayBeUnknown(table)
 		if wasHidden || w.ledger.wasTouchedInOrder(table, "alter-key", "returned") {
 			return true
 		}
