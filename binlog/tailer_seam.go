@@ -109,10 +109,16 @@ func (t *Tailer) checkSeam(ctx context.Context, start event.Position, next *arch
 			return fmt.Errorf("GTID %s identifies another transaction in the archive of an earlier binlog: %w", found.want.GTID, binlogResetError(t.last))
 		}
 	}
-	if err == nil && (restored || !slices.ContainsFunc(results, isFound)) {
+	if err == nil && (restored || !allMatch(results)) {
 		t.doubtSeam()
 	}
 	return err
+}
+
+// allMatch reports whether some witness matches, and so does each one that can be compared.
+func allMatch(results []witnessSearch) bool {
+	return slices.ContainsFunc(results, func(w witnessSearch) bool { return w.matches }) &&
+		!slices.ContainsFunc(results, func(w witnessSearch) bool { return !w.matches && w.want.IsComparable() })
 }
 
 // doubtSeam leaves all outputs unverified.
