@@ -119,25 +119,29 @@ func (s *session) handleChangedTables(b *startPoint) {
 	}
 	for _, t := range b.snapshot.skipped {
 		// These rows must follow the stream's record of a TRUNCATE, so they need a blocking snapshot.
-		if streamLacksRows := mayDropInserts(&s.cfg) || b.snapshot.deferred[t.ID]; streamLacksRows && !b.snapshot.missing[t.ID] {
+		rereads := (mayDropInserts(&s.cfg) || b.snapshot.deferred[t.ID]) && !b.snapshot.missing[t.ID]
+		if rereads {
 			queue.AddOnce(jobs.OfInitial(t.ID))
-			s.warnRepeatedRows(b.tracker.Table(t.ID))
 		}
 		// The table may have been renamed to another name of the same contract. A backfill follows the rename.
+		backfilled := map[string]bool{}
 		for _, c := range s.cfg.Format.Contracts {
 			if src := publish.SourceOf(c, t.ID); c.Backfill && src != nil && len(src.Tables) > 1 {
 				queue.AddBackfills(event.Backfill{Table: t.ID, Contract: c.Topic})
+				backfilled[c.Topic] = true
 			}
 		}
+		s.warnRepeatedRows(b.tracker.Table(t.ID), func(o mark.Output) bool { return rereads || backfilled[o.Contract] })
 	}
 }
 
-// warnRepeatedRows marks the outputs that get rows twice if a table is read after its streamed inserts. t may be nil.
-func (s *session) warnRepeatedRows(t *schema.Table) {
+// warnRepeatedRows marks the outputs that get rows twice, because they read a table after its streamed inserts.
+// t may be nil.
+func (s *session) warnRepeatedRows(t *schema.Table, reads func(mark.Output) bool) {
 	if t == nil {
 		return
 	}
-	if outputs := scope.New(&s.cfg).ListAppending(t); outputs != nil {
+	if outputs := slices.DeleteFunc(scope.New(&s.cfg).ListAppending(t), func(o mark.Output) bool { return !reads(o) }); len(outputs) > 0 {
 		s.marks.Warn(s.log, mark.Cause{Reason: mark.Skipped, Outputs: outputs}, "a table is read again after its streamed changes, so a keyless or event topic may have rows twice",
 			zap.Stringer("table", t.ID), zap.String("fix", "remove the duplicates in the consumers, and dismiss the mark"))
 	}
