@@ -131,8 +131,8 @@ func stallCommit(w *world, args arguments) {
 	if w.cluster.observer.lastSettings()["visibility"] == "7ms" {
 		w.db.source().SetCommitDelay(5 * time.Second)
 		defer w.db.source().SetCommitDelay(7 * time.Millisecond)
-		next := w.journal.stamp() + 1 // if it becomes visible just before the repair, its rows are published again
-		w.ledger.declare(damage{source: "stall", defects: reread, evidence: byNothing, table: args[0], from: next, through: next})
+		next := w.journal.stamp() + 1 // if it becomes visible before the repair, that publishes the current rows of its keys
+		w.ledger.declare(damage{source: "stall", defects: reread, evidence: byNothing, table: args[0], from: next, through: untilCaughtUp})
 	}
 	writeRows(w, arguments{args[0], "0"})
 }
