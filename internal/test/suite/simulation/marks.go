@@ -123,6 +123,8 @@ func (o *observer) explainsCause(s settings, key mark.Key, cause string) bool {
 	switch {
 	case key.Reason == mark.Unverified && (strings.Contains(cause, "restore") || strings.Contains(cause, "the replica was rebuilt")):
 		return had("purge", "expire", "reload-replica", "restore", "failover") // a server may have lost the evidence against it
+	case key.Reason == mark.Source && strings.Contains(cause, "the server has another definition"):
+		return had(unfingerprinted) && o.ledger.hasDoubtfulRename(table) // the comparison has not followed that rename either
 	case key.Reason == mark.Skipped && strings.Contains(cause, "a table is read again"):
 		return had(markRules()[mark.Removed].causes...) && o.trace.occurred("snapshot", "resumed") && (table == keylessTable || had("alter-key"))
 	case key.Reason == mark.Cascade && strings.Contains(cause, "an XA branch that was prepared"):
