@@ -182,6 +182,9 @@ func (o *observer) onSession(stored event.State) func(event.State) {
 	if hasInitialSnapshot(stored) || (stored.Position.IsZero() && len(o.starts) > 1) {
 		o.trace.count("snapshot", "resumed")
 	}
+	if s["snapshot"] == "when_needed" && len(stored.Position.Prepared) > 0 && o.trace.occurred("action", "purge", "expire") {
+		o.ledger.declareNewSnapshot("purged branch", untilCaughtUp) // only a start needs the binlog of a prepared branch
+	}
 	if stored.Position.IsZero() && s["snapshot"] == "no_data" && o.ledger.mayLackPosition() {
 		o.ledger.declare(damage{source: "contract backfill", defects: lacksRows, topic: contractTopic, through: untilCaughtUp})
 		o.ledger.declare(damage{source: "contract backfill", defects: reread, evidence: byNothing, topic: contractTopic, through: untilCaughtUp})
