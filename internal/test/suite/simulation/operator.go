@@ -193,7 +193,7 @@ func (o *operator) editState(command string, makePlan func(reset.Planner) (edit,
 		}
 	}
 	switch command {
-	case "reset to kafka":
+	case "reset to kafka", "reset to last":
 		o.ledger.trace.count("effect", command)
 	case "reset to now":
 		o.ledger.declareNewSnapshot(command, untilNextStart)

@@ -35,7 +35,7 @@ func refusals() map[string][]string {
 		"no longer contains its rows":            purged,
 		"no transaction committed at or after":   append(purged, noLaterRows, "lag", "rotate", "prepare"),
 		"the old rows of the signal table":       {"level=1", "level=2"},
-		"are missing from raft":                  {"lose-data-dir", "restore-data-dir"},
+		"are missing from raft":                  {"lose-data-dir", "restore-data-dir", "reset to last"}, // until the first commit after it
 		"binlog archive":                         purged,
 		"other transactions before the position": {"undo"},
 		"has no stored table definitions":        noState,
