@@ -95,6 +95,16 @@ func TestTraits_AgreeWithVerify(t *testing.T) {
 	}
 }
 
+// MariaDB keeps a primary key if its column becomes JSON.
+func TestTraits_KeyThatSelectsNoRow(t *testing.T) {
+	for properties, want := range map[string]string{"": frozen.Unordered, "message.key.columns=d.t:a": ""} {
+		cfg, table := parseOutput(t, properties, "id JSON, a INT NOT NULL UNIQUE, PRIMARY KEY (id(9))")
+		if got := New(cfg).Traits(table, mark.Output{Table: table.ID}).Unverifiable; got != want {
+			t.Errorf("%q: got %q, want %q", properties, got, want)
+		}
+	}
+}
+
 func BenchmarkTraits(b *testing.B) {
 	for name, properties := range map[string]string{"plain": "", "transforms": unwrapRecords} {
 		cfg, table := parseOutput(b, properties, "")

@@ -16,6 +16,7 @@ import (
 	"cdcd/sink/contract"
 	"cdcd/sink/format"
 	"cdcd/sink/shape"
+	"cdcd/snapshot"
 )
 
 // Output is a table's change topic or one of its contracts. It is safe for concurrent use.
@@ -187,6 +188,8 @@ func analyze(kind *Output, t *schema.Table, past lineage) *Output {
 	switch {
 	case t.Engine != "":
 		o.RepairRefusal = "a repair requires an InnoDB table"
+	case !o.canSelectRows():
+		o.RepairRefusal = "rows cannot be selected by their key"
 	case o.contract != nil && len(o.contract.Sources) > 1:
 		o.RepairRefusal = "the contract has several tables"
 	case o.hasOverride():
@@ -195,6 +198,19 @@ func analyze(kind *Output, t *schema.Table, past lineage) *Output {
 		o.RepairRefusal, o.CanDelete = o.Refusal, true
 	}
 	return o
+}
+
+// canSelectRows reports whether a query can find a row by the table's key or by the record's.
+func (o *Output) canSelectRows() bool {
+	var columns []int
+	for _, f := range o.Key {
+		columns = append(columns, f.Column)
+	}
+	slices.Sort(columns)
+	return slices.ContainsFunc([][]int{o.Table.Key, slices.Compact(columns)}, func(key []int) bool {
+		_, err := snapshot.NewKeySet(o.Table, key, nil)
+		return err == nil
+	})
 }
 
 func (o *Output) explainMissing() string {
