@@ -142,6 +142,7 @@ func TestChecks_EarlierEncoding(t *testing.T) {
 	for _, c := range []struct{ value, schema, sameType, otherType string }{
 		{`"Bw=="`, `"name":"org.apache.kafka.connect.data.Decimal"`, "decimal(12,0)", "double"},
 		{"7", `"type":"int16"`, "int", "float"},
+		{"7", `"name":"io.debezium.time.Year"`, "year", "decimal(10,0)"},
 		{"7", `"type":"float"`, "float", "int"},
 		{"7", `"type":"int32"`, "int", "varchar(9)"},
 	} {

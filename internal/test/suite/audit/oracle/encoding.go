@@ -97,5 +97,5 @@ var declaredKinds = map[string]string{
 	"org.apache.kafka.connect.data.Decimal": "unscaled", "io.debezium.data.Bits": "bit",
 	"io.debezium.time.Date": "days", "io.debezium.time.MicroTime": "duration",
 	"io.debezium.time.Timestamp": "milliseconds", "io.debezium.time.MicroTimestamp": "microseconds",
-	"boolean": "boolean", "int16": "integer", "int32": "integer", "int64": "integer", "float": "float",
+	"io.debezium.time.Year": "integer", "boolean": "boolean", "int16": "integer", "int32": "integer", "int64": "integer", "float": "float",
 }

@@ -49,7 +49,7 @@ func (s situation) omitsRequiredColumn() bool {
 func (s situation) hasInexactKey() bool {
 	return slices.ContainsFunc(s.after.KeyColumns(), func(name string) bool {
 		c := s.after.Column(name)
-		if c == nil || c.IsGenerated() || !sqlgen.Keyable(c.DataType) || c.DataType == "longtext" { // MariaDB's JSON
+		if c == nil || c.IsGenerated() || !sqlgen.Keyable(c.DataType) || (c.DataType == "longtext" && strings.HasPrefix(string(s.Server), "MariaDB")) { // it may be JSON
 			return true
 		}
 		isInexact := isKind(c, "timestamp", "year", "uuid", "float", "double") || c.ColumnType == "tinyint(1)" ||
