@@ -182,7 +182,8 @@ func (o *observer) onSession(stored event.State) func(event.State) {
 	if hasInitialSnapshot(stored) || (stored.Position.IsZero() && len(o.starts) > 1) {
 		o.trace.count("snapshot", "resumed")
 	}
-	if s["snapshot"] == "when_needed" && len(stored.Position.Prepared) > 0 && o.trace.occurred("action", "purge", "expire") {
+	isPurged := o.ledger.wasTouchedInOrder("", "prepare", "purge") || o.ledger.wasTouchedInOrder("", "prepare", "expire")
+	if s["snapshot"] == "when_needed" && len(stored.Position.Prepared) > 0 && isPurged {
 		o.ledger.declareNewSnapshot("purged branch", untilCaughtUp) // only a start needs the binlog of a prepared branch
 	}
 	if stored.Position.IsZero() && s["snapshot"] == "no_data" && o.ledger.mayLackPosition() {

@@ -44,8 +44,9 @@ func stops() []stop {
 		{phrase: "the table definition is unknown; start over", causes: []string{"hidden-alter", "hidden-undo"}},
 		{phrase: "definition differs from the connector's", causes: []string{"hidden-undo"}, fix: startOver},
 		// A second restore can delete the DDL that followed the first, while the archive has undone transactions instead.
-		{phrase: "attempts: snapshot table", causes: []string{"restore"}, fix: startOver, check: func(t *trace, _ string) bool {
-			return t.occurred("option", "archive=on") && t.times("action", "restore") > 1
+		{phrase: "attempts: snapshot table", causes: []string{"restore"}, fix: startOver, check: func(t *trace, message string) bool {
+			missesDDL := strings.Contains(message, "definition differs from the connector's") || strings.Contains(message, "altered, dropped or truncated")
+			return missesDDL && t.occurred("option", "archive=on") && t.times("action", "restore") > 1
 		}},
 		{phrase: "has not yet applied transactions", causes: undone, fix: startOver},
 		{phrase: "was changed in statement format", causes: []string{"statement-format"}},
