@@ -198,9 +198,18 @@ func (w *stopwatch) resetUnlessReading(t *testing.T) bool {
 	return true
 }
 
-// drain measures a contestant from its first binlog read, or the snapshot request, until the last
-// record is committed. It then passes the records to visit, which may be nil.
+// drain is like publish, but then stops the contestant and deletes its topic.
 func (r *rig) drain(t *testing.T, run runner, j job, records int, visit func(*kgo.Record)) measures {
+	t.Helper()
+	m := r.publish(t, run, j, records, visit)
+	run.stop()
+	r.kafka.DeleteTopics(t, j.topic())
+	return m
+}
+
+// publish measures a contestant from its first binlog read, or the snapshot request, until the last
+// record is committed. It then passes the records to visit, which may be nil.
+func (r *rig) publish(t *testing.T, run runner, j job, records int, visit func(*kgo.Record)) measures {
 	t.Helper()
 	r.kafka.createTopics(t, j.partitionCount(), j.topic())
 	from := r.kafka.endOffsets(t, j.topic())
@@ -219,8 +228,5 @@ func (r *rig) drain(t *testing.T, run runner, j job, records int, visit func(*kg
 	used := run.used() - watch.used
 	r.kafka.Settle(t) // so that the consumer does not compete with the last commit
 	took := r.kafka.consume(t, from, records, visit).Sub(watch.began)
-	peak := megabytes(t, run)
-	run.stop()
-	r.kafka.DeleteTopics(t, j.topic())
-	return measures{"ns/op": float64(took), "records/s": float64(records) / took.Seconds(), "cpu-s": seconds(used), "MB": peak}
+	return measures{"ns/op": float64(took), "records/s": float64(records) / took.Seconds(), "cpu-s": seconds(used), "MB": megabytes(t, run)}
 }

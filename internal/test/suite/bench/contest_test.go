@@ -39,7 +39,6 @@ func TestContest(t *testing.T) {
 		c.runBacklog(t, s, variant{"Backlog/shape=" + s.name, job{props: s.props}})
 	}
 	c.run(c.snapshot(t))
-	c.run(c.verify(t))
 	// The other benchmarks do not measure encoding, and some use other tables.
 	c.entrants = c.selectEntrants(func(by string) bool { return by != contracts })
 	c.runNetwork(t)
@@ -55,6 +54,7 @@ func TestContest(t *testing.T) {
 	c.runArchive(t)
 	c.runPulsar(t)
 	c.runReplicated(t)
+	c.runVerifications(t)
 	// These run last, because their tables and topics would slow down the other benchmarks.
 	c.runTables(t, 500, network{database: 2 * time.Millisecond}, usesLZ4)
 	c.runTables(t, 10_000, network{}, func(by string) bool { return by == before || strings.HasPrefix(by, ours) })

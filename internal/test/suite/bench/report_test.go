@@ -69,6 +69,7 @@ var quantities = []quantity{
 	{"log-B/record", "log bytes/record", 1},
 	{"MB", "MB", 1},
 	{"extra-MB", "extra MB", 1},
+	{"work-B/key", "work bytes/key", 1},
 	{"binlog-%", "% of the binlog", 1},
 }
 

@@ -66,12 +66,7 @@ func (r *rig) createTables(t *testing.T) {
 	if err := mysqltest.CreateOrders(t.Context(), r.conn, database); err != nil {
 		t.Fatal(err)
 	}
-	const each = 50_000
-	for rows, first := scaled(orders), 1; first <= rows; first += each {
-		if err := mysqltest.InsertOrders(t.Context(), r.conn, first, min(each, rows-first+1)); err != nil {
-			t.Fatal(err)
-		}
-	}
+	r.insertOrders(t, scaled(orders))
 	if *mariadb {
 		r.exec(t, "SET sql_mode = ''") // the BLACKHOLE engine is not installed, so allow a substitute
 	}

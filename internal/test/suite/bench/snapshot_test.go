@@ -23,25 +23,6 @@ func (c *contest) snapshot(t *testing.T) benchmark {
 	}
 }
 
-// verify measures cdcd verify on the table of the snapshot benchmark, from its start to its exit.
-func (c *contest) verify(t *testing.T) benchmark {
-	t.Helper()
-	return benchmark{name: "Verify", by: oneOf(ours), run: func(entrant, int) measures {
-		j := job{name: c.newName(), table: "orders", snapshot: true}
-		defer c.kafka.DeleteTopics(t, j.topic())
-		d := cdcd{}.newDaemon(t, c.rig, j)
-		d.start()
-		defer d.stop()
-		d.Until(runTimeout, "the end of the snapshot", func() bool { return d.Metric("cdcd_records_total") >= float64(scaled(orders)) })
-		began := time.Now()
-		if out, err := d.CommandWithin(runTimeout, "verify", "--work-dir", t.TempDir()); err != nil {
-			t.Fatalf("cdcd verify: %v\n%s", err, out)
-		}
-		took := time.Since(began)
-		return measures{"ns/op": float64(took), "records/s": float64(scaled(orders)) / took.Seconds()}
-	}}
-}
-
 // runTables measures a snapshot of many one-row tables, from the start of the contestant to the
 // last record. All runs append to the same topics, because creating them is slow.
 func (c *contest) runTables(t *testing.T, count int, n network, by func(string) bool) {
