@@ -33,14 +33,17 @@ type call struct {
 
 // framer splits the traffic of one connection into Kafka requests and responses (frames).
 type framer struct {
-	kafka *Kafka
-	mu    sync.Mutex // guards calls
+	kafka  *Kafka
+	broker int        // its index
+	mu     sync.Mutex // guards calls
 	// calls holds the unanswered requests by correlation ID. A Produce request with acks=0 gets
 	// no response, so its entry is never removed.
 	calls map[int32]call
 }
 
-func newFramer(k *Kafka) *framer { return &framer{kafka: k, calls: map[int32]call{}} }
+func newFramer(k *Kafka, broker int) *framer {
+	return &framer{kafka: k, broker: broker, calls: map[int32]call{}}
+}
 
 var _ splitter = (*framer)(nil).next
 
@@ -83,7 +86,7 @@ func (f *framer) processFrame(d Direction, frame []byte) (message, error) {
 	if !ok {
 		return message{}, fmt.Errorf("%w: response without a matching request", errMalformed)
 	}
-	f.kafka.tracer.record(c)
+	f.kafka.tracer.record(c, f.broker)
 	if err := f.kafka.errorCounts.countErrors(c, frame); err != nil {
 		return message{}, err
 	}

@@ -26,8 +26,8 @@ type Kafka struct {
 func StartKafka(t testing.TB, brokers ...string) *Kafka {
 	t.Helper()
 	k := &Kafka{t: t, byAddr: map[string]*Proxy{}, holds: &holds{}}
-	for _, addr := range brokers {
-		p := newProxy(t, addr, func() splitter { return newFramer(k).next }, k.holds)
+	for i, addr := range brokers {
+		p := newProxy(t, addr, func() splitter { return newFramer(k, i).next }, k.holds)
 		k.proxies, k.byAddr[addr] = append(k.proxies, p), p
 	}
 	k.Heal()

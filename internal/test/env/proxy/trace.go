@@ -11,6 +11,7 @@ import (
 // them, before any delay.
 type Exchange struct {
 	Key               kmsg.Key
+	Broker            int // its index
 	Request, Response time.Time
 }
 
@@ -34,10 +35,10 @@ func (t *tracer) reset(enabled bool) (recorded []Exchange) {
 	return recorded
 }
 
-func (t *tracer) record(c call) {
+func (t *tracer) record(c call, broker int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.enabled {
-		t.exchanges = append(t.exchanges, Exchange{c.key, c.received, time.Now()})
+		t.exchanges = append(t.exchanges, Exchange{c.key, broker, c.received, time.Now()})
 	}
 }

@@ -56,7 +56,7 @@ func (r *rig) commitOnly(t *testing.T, rate int, n network) measures {
 	c.initProducer(t)
 	c.write = c.commitRows
 	c.run(t, scaled(rate))
-	m, _ := c.measure(t, scaled(steadySeconds*rate), nil)
+	m, _, _ := c.measure(t, scaled(steadySeconds*rate), nil)
 	return m
 }
 

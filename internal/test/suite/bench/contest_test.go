@@ -21,7 +21,7 @@ var (
 	only    = flag.String("only", "", "regular expression that selects the benchmarks")
 	names   = flag.String("by", strings.Join([]string{ours, contracts, debezium, tuned, exactlyOnce, plain, debeziumServer, tunedServer}, ","), "comma-separated contestants")
 	mariadb = flag.Bool("mariadb", false, "use MariaDB instead of MySQL; only for Tables, and without Debezium")
-	trace   = flag.Bool("trace", false, "print the Kafka requests for the median change of each steady load on three brokers")
+	trace   = flag.Bool("trace", false, "print the Kafka requests for the median and the p99 of each steady run on three brokers")
 	other   = flag.String("binary", "", `binary of the contestant "before"; the default is the last release`)
 )
 

@@ -10,7 +10,6 @@
 //
 //	Backlog/shape=S                 backlogs on loopback
 //	Snapshot                        one large table
-//	Verify                          cdcd verify on that table
 //	Network/kafka=RTT/partitions=N  a backlog with a round trip of 2ms, 20ms or 70ms to Kafka
 //	Network/database=20ms           the same backlog with a round trip to the database
 //	Steady/rate=N                   1000, 200 or 20 transactions per second
@@ -20,6 +19,10 @@
 //	Pulsar/shape=txn100/batching=B  a backlog to Pulsar; B is KEY_BASED, DEFAULT or off
 //	Replicated/rate=N/kafka=RTT     100 or 5 transactions per second, with three brokers at 1ms or 20ms
 //	Replicated/backlog              a backlog, with three brokers at 20 ms
+//	Verify/format=F                 a verification of a million rows beside their snapshot; F is json or avro
+//	Verify/records=10               the same with ten records for each key
+//	Verify/rows=10M                 the same with ten million rows
+//	Rewrite/format=F                a verification and repair of a million rows that all differ
 //	Tables/count=N/database=RTT     a snapshot of 500 or 10000 one-row tables
 //
 // The flag -by selects contestants. Besides cdcd, debezium, debezium-tuned and plain, it accepts:
@@ -32,8 +35,8 @@
 //	cdcd-threads-N      snapshot.max.threads=N
 //	debezium-pipelined  debezium-tuned with idempotence and five requests in flight
 //
-// The steady loads on three brokers add the contestant debezium-exactly-once, and the bound
-// only-commit. -trace prints their requests.
+// The steady loads have the bound only-commit. Those on three brokers add the contestant
+// debezium-exactly-once, and -trace prints their requests.
 //
 // The Pulsar benchmarks compare cdcd with the program in the directory produce (only-produce), and
 // with the contestants debezium-server and debezium-server-tuned. Pulsar/shape=txn100/defaults

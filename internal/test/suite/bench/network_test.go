@@ -65,7 +65,6 @@ func (c *contest) runReplicated(t *testing.T) {
 	for _, rate := range []int{100, 5} {
 		for _, n := range []network{near, far} {
 			b := c.steady(t, fmt.Sprintf("Replicated/rate=%d/kafka=%s", rate, n.kafka), rate, n)
-			b.bounds = func() map[string]measures { return map[string]measures{onlyCommit: c.commitOnly(t, rate, n)} }
 			if c.selected(b.name) {
 				loads = append(loads, b)
 			}

@@ -84,7 +84,12 @@ func (q quantity) formatMedian(s series) string {
 	if len(s) == 0 || s[0][q.unit] == 0 {
 		return ""
 	}
-	return digits(median(s.column(q.unit)) / q.divisor)
+	values := s.column(q.unit)
+	text := digits(median(values) / q.divisor)
+	if s[0]["p99-ns"] > 0 && q.divisor > 1 { // a latency, whose spread is a result too
+		text += fmt.Sprintf(" (%s to %s)", digits(slices.Min(values)/q.divisor), digits(slices.Max(values)/q.divisor))
+	}
+	return text
 }
 
 func (r *report) printTable(title string, rivalCell func(q quantity, own, rival series) string) {

@@ -25,7 +25,8 @@ const (
 // steady measures the latency and cost of rate single-row transactions per second.
 func (c *contest) steady(t *testing.T, name string, rate int, n network) benchmark {
 	t.Helper()
-	return benchmark{name: name, by: usesLZ4, run: func(e entrant, round int) measures {
+	bounds := func() map[string]measures { return map[string]measures{onlyCommit: c.commitOnly(t, rate, n)} }
+	return benchmark{name: name, by: usesLZ4, bounds: bounds, run: func(e entrant, round int) measures {
 		c.exec(t, "TRUNCATE steady")
 		j := job{name: c.newName(), table: "steady", network: n, lz4: true}
 		if round == 0 && e.by == ours {
@@ -48,10 +49,11 @@ func (c *contest) steady(t *testing.T, name string, rate int, n network) benchma
 			l.run(t, scaled(3*steadySeconds*rate))
 		}
 		stopTrace := c.kafka.proxy.Trace()
-		m, typical := l.measure(t, scaled(steadySeconds*rate), run)
+		m, median, p99 := l.measure(t, scaled(steadySeconds*rate), run)
 		exchanges := stopTrace()
-		if *trace && round == *rounds && n.kafka > 0 {
-			c.printTrace(name+"/by="+e.by, typical, exchanges, n)
+		if *trace && round > 0 && n.kafka > 0 {
+			c.printTrace("the median change of "+name+"/by="+e.by, median, exchanges, n)
+			c.printTrace("its p99", p99, exchanges, n)
 		}
 		return m
 	}}
@@ -61,10 +63,10 @@ func (c *contest) steady(t *testing.T, name string, rate int, n network) benchma
 func (r *report) printTrace(name string, of change, exchanges []proxy.Exchange, n network) {
 	millis := func(t time.Time) float64 { return t.Sub(of.due).Seconds() * 1000 }
 	readable := of.due.Add(of.latency)
-	r.printf("\nTrace of the median change of %s, in ms after it was due\n", name)
+	r.printf("\nTrace of %s, in ms after it was due\n", name)
 	for _, x := range exchanges {
 		if answered := x.Response.Add(n.kafka / 2); x.Key != kmsg.Fetch && answered.After(of.due) && x.Request.Before(readable) {
-			r.printf("%7.1f to %6.1f  %s\n", millis(x.Request), millis(answered), x.Key.Name())
+			r.printf("%7.1f to %6.1f  %s, broker %d\n", millis(x.Request), millis(answered), x.Key.Name(), x.Broker+1)
 		}
 	}
 	r.printf("%17.1f  readable\n\n", millis(readable))
@@ -114,9 +116,9 @@ type change struct {
 	latency time.Duration
 }
 
-// measure returns the latency and cost of n rows, and the change with the median latency. run is
+// measure returns the latency and cost of n rows, and the changes with the median and the p99. run is
 // nil if the harness writes the records.
-func (l *load) measure(t *testing.T, n int, run runner) (measures, change) {
+func (l *load) measure(t *testing.T, n int, run runner) (_ measures, median, p99 change) {
 	t.Helper()
 	var used time.Duration
 	if run != nil {
@@ -140,7 +142,8 @@ func (l *load) measure(t *testing.T, n int, run runner) (measures, change) {
 		m["total-cpu-%"] = m["cpu-%"] + m["broker-cpu-%"]
 		m["MB"] = megabytes(t, run)
 	}
-	return m, change{l.dueTime(slices.Index(latencies, sorted[n/2])), sorted[n/2]}
+	at := func(rank int) change { return change{l.dueTime(slices.Index(latencies, sorted[rank])), sorted[rank]} }
+	return m, at(n / 2), at(n * 99 / 100)
 }
 
 // run writes n rows and returns their latencies. A latency starts when the row is due,
