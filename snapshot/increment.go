@@ -35,6 +35,8 @@ type ChunkReader struct {
 	keys    *KeySet  // nil unless the reader is from NewLookup
 
 	usesDefaults bool // see WithDefinition
+
+	keyCondition func([]Key) string // returns the filter for some of keys
 }
 
 // NewIncrement prepares an incremental snapshot of the rows of t that match filter. Rows are

@@ -214,11 +214,11 @@ func (s *KeySet) Index(row []event.Value) int {
 	return -1
 }
 
-// condition returns an SQL condition for the rows of the set. It also selects the rows that are
+// condition returns an SQL condition for some keys of the set. It also selects the rows that are
 // equal only in a column's collation.
-func (s *KeySet) condition() string {
+func (s *KeySet) condition(keys []Key) string {
 	var alternatives, list []string
-	for _, key := range s.keys {
+	for _, key := range keys {
 		if len(key) == 1 && key[0] != nullLiteral && s.dateCondition(0, key[0]) == "" {
 			list = append(list, s.convertLiteral(0, key[0]))
 			continue
@@ -267,6 +267,12 @@ func NewLookup(keys *KeySet) (*ChunkReader, error) {
 	if err != nil {
 		return nil, err
 	}
-	i.keys, i.filter = keys, keys.condition()
+	i.keys = keys
+	i.filterByKeys(keys)
 	return i, nil
+}
+
+// filterByKeys restricts the rows of i to those of keys, which differs from i.keys at most in its SQL.
+func (i *ChunkReader) filterByKeys(keys *KeySet) {
+	i.filter, i.keyCondition = keys.condition(keys.keys), keys.condition
 }

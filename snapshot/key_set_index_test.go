@@ -14,7 +14,7 @@ func TestKeySet_ConvertsOnlyDuplicateCharacters(t *testing.T) {
 		t.Helper()
 		table := &schema.Table{Columns: []schema.Column{{Name: "k", Type: schema.TypeVarchar, Charset: charset}}, Key: []int{0}}
 		s, err := NewKeySet(table, table.Key, [][]event.Value{{{Kind: event.String, Bytes: []byte(key)}}})
-		if err != nil || strings.HasPrefix(s.condition(), "CONVERT(") != converts {
+		if err != nil || strings.HasPrefix(s.condition(s.keys), "CONVERT(") != converts {
 			t.Errorf("%s %q: got %+v, %v", charset, key, s, err)
 		}
 	}

@@ -11,6 +11,9 @@ import (
 	"cdcd/internal/problem"
 )
 
+// maxQueryKeys keeps a query within the default of range_optimizer_max_mem_size, beyond which MySQL scans the table.
+const maxQueryKeys = 1000
+
 // ErrTooManyRows means that the rows of a [KeySet] exceed the caller's limits.
 var ErrTooManyRows = errors.New("the rows of the keys exceed the memory limit")
 
@@ -23,27 +26,34 @@ type KeyedRows struct {
 // ReadKeyed reads all rows of a reader from [NewLookup]. If several rows exceed a limit, it returns
 // ErrTooManyRows, and the session is no longer usable.
 func (i *ChunkReader) ReadKeyed(ctx context.Context, s Session, maxRows, maxBytes int) (*KeyedRows, error) {
-	query, err := i.selectRange(nil, nil, math.MaxInt32)
-	if err != nil {
-		return nil, err
-	}
-	// The query cache ignores the isolation level, so it could return uncommitted rows.
-	query = strings.Replace(query, "SELECT", "SELECT SQL_NO_CACHE", 1)
 	k := &KeyedRows{lookup: i, packets: make([][]byte, len(i.keys.keys))}
 	values, spare, rows, size := make([]event.Value, len(i.table.Columns)), []byte(nil), 0, 0
-	err = i.stream(ctx, s, query, func(packet []byte) error {
-		if rows, size = rows+1, size+len(packet); rows > maxRows || (rows > 1 && size > maxBytes) {
-			return ErrTooManyRows
+	for from := 0; from < len(k.packets); from += maxQueryKeys {
+		part, to := *i, min(from+maxQueryKeys, len(k.packets))
+		part.filter = i.keyCondition(i.keys.keys[from:to])
+		query, err := part.selectRange(nil, nil, math.MaxInt32)
+		if err != nil {
+			return nil, err
 		}
-		if err := i.decoder.decodeRowAs(packet, &spare, values, true); err != nil {
-			return problem.Locatef("table %s: %w", i.table.ID, err)
+		// The query cache ignores the isolation level, so it could return uncommitted rows.
+		query = strings.Replace(query, "SELECT", "SELECT SQL_NO_CACHE", 1)
+		err = i.stream(ctx, s, query, func(packet []byte) error {
+			if rows, size = rows+1, size+len(packet); rows > maxRows || (rows > 1 && size > maxBytes) {
+				return ErrTooManyRows
+			}
+			if err := i.decoder.decodeRowAs(packet, &spare, values, true); err != nil {
+				return problem.Locatef("table %s: %w", i.table.ID, err)
+			}
+			if n := i.keys.Index(values); from <= n && n < to { // a collation can select the row of another query's key
+				k.packets[n] = appendPacket(k.packets[n], packet)
+			}
+			return nil
+		})
+		if err != nil {
+			return k, redactError(err)
 		}
-		if n := i.keys.Index(values); n >= 0 {
-			k.packets[n] = appendPacket(k.packets[n], packet)
-		}
-		return nil
-	})
-	return k, redactError(err)
+	}
+	return k, nil
 }
 
 // Equal reports whether two reads returned the same rows for a key.

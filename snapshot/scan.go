@@ -51,11 +51,20 @@ type ScanBatch struct {
 
 	decoder *decoder
 	packets []byte
+	decoded [2]decodedRows // rounded and exact
 }
 
 // Reader returns a new reader of the rows. If exact is set, it does not round floating-point values.
 func (b *ScanBatch) Reader(exact bool) event.RowReader {
-	return &packetReader{decoder: b.decoder, packets: b.packets, exact: exact}
+	packets, rows := &packetReader{decoder: b.decoder, packets: b.packets, exact: exact}, &b.decoded[0]
+	if exact && len(b.decoder.unrounded) > 0 {
+		rows = &b.decoded[1]
+	}
+	// A large row would stay in memory twice.
+	if len(b.packets) > 2*batchBytes || (len(rows.values) == 0 && !rows.decode(b, exact)) {
+		return packets
+	}
+	return &valueReader{values: rows.values, columns: len(b.decoder.columns)}
 }
 
 // Scan reads up to limit rows after the given key with one query. Unlike [ChunkReader.Chunk], it
@@ -126,7 +135,7 @@ func (c *batchScanner) flush() error {
 	}
 	b.decoder = c.reader.decoder
 	err = c.visit(b)
-	*b = ScanBatch{packets: b.packets[:0]}
+	*b = ScanBatch{packets: b.packets[:0], decoded: [2]decodedRows{b.decoded[0].emptied(), b.decoded[1].emptied()}}
 	return err
 }
 

@@ -108,7 +108,7 @@ func (d *decoder) decodeRow(packet []byte, scratch *[]byte, after []event.Value)
 // decodeRowAs is like decodeRow. If exact is set, it uses the values of d.unrounded.
 func (d *decoder) decodeRowAs(packet []byte, scratch *[]byte, after []event.Value, exact bool) error {
 	if len(after) != len(d.columns) {
-		return fmt.Errorf("row buffer length %d does not match column count %d; this is a bug in cdcd, report it", len(after), len(d.columns))
+		return rowBufferError(len(after), len(d.columns))
 	}
 	*scratch = (*scratch)[:0]
 	for i := range after {
@@ -141,6 +141,10 @@ func (d *decoder) decodeRowAs(packet []byte, scratch *[]byte, after []event.Valu
 		return fmt.Errorf("%w: %w", event.ErrDamaged, errPacketLong)
 	}
 	return nil
+}
+
+func rowBufferError(length, columns int) error {
+	return fmt.Errorf("row buffer length %d does not match column count %d; this is a bug in cdcd, report it", length, columns)
 }
 
 // documentColumns returns the indexes of the columns that must not be empty.

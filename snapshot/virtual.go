@@ -40,7 +40,7 @@ func (i *ChunkReader) WithDefinition(create string) *ChunkReader {
 	if i.keys != nil {
 		keys := *i.keys
 		keys.parts = withAnySettings(keys.parts)
-		next.filter = keys.condition()
+		next.filterByKeys(&keys)
 	}
 	return &next
 }
