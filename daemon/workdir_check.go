@@ -111,7 +111,7 @@ func reviewWorkSpace(path string, free, maxBytes int64, inMemory bool, largest t
 	add := func(fatal bool, format string, args ...any) {
 		found = append(found, event.Finding{Fatal: fatal, Text: fmt.Sprintf(format, args...)})
 	}
-	needed := spill.EstimateBytes(largest.rows, largest.rows) // the topic may not exist yet
+	needed := spill.OtherKeyBytes * largest.rows
 	megabytes := spill.Megabytes(needed)
 	if free <= spill.MinFreeBytes {
 		add(true, "%s has %d MB free, but needs more than 256 MB; free some space, or set verify.directory", path, free/1e6)

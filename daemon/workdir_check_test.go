@@ -71,10 +71,10 @@ func TestReviewWorkSpace(t *testing.T) {
 		inMemory   bool
 		want       string
 	}{
-		{free: 356e6, rows: 1e6},
+		{free: 316e6, rows: 1e6},
 		{free: 256e6, want: "true /w has 256 MB free"},
-		{free: 355e6, rows: 1e6, want: "false verifying table shop.orders needs about 100 MB, but only 99 MB"},
-		{free: 1e12, rows: 1e7 + 1, want: "false verifying table shop.orders needs about 1001 MB, but verify.megabytes is 1000"},
+		{free: 315e6, rows: 1e6, want: "false verifying table shop.orders needs about 60 MB, but only 59 MB"},
+		{free: 1e12, rows: 16_666_667, want: "false verifying table shop.orders needs about 1001 MB, but verify.megabytes is 1000"},
 		{free: 1e12, inMemory: true, want: "false /w is on a tmpfs"},
 	} {
 		var got string

@@ -470,7 +470,8 @@ components:
         keys:
           type: array
           minItems: 1
-          maxItems: 1000
+          maxItems: 8000
+          description: Release 0.4 accepts 1,000
           items:
             type: object
             required: [tuples]

@@ -138,7 +138,8 @@ func (j *repairJob) encodeKeys(ctx context.Context, uncommitted, committed *snap
 		skip := slices.ContainsFunc(j.indexes[n], func(i int) bool { return published[i] || !committed.EqualIn(uncommitted, i, j.compared) })
 		if !skip {
 			key = pipeline.RepairKey{Rows: committed.Rows(j.indexes[n], j.output, meta), Record: k.Record}
-			if !k.KeepsRecord && (k.Record != nil || k.FollowsBefore) {
+			lacksRecords := key.Rows == nil || j.output != event.ChangeTopicOnly // a contract's condition can exclude a row
+			if lacksRecords && !k.KeepsRecord && (k.Record != nil || k.FollowsBefore) {
 				key.Deletes = j.newDeletes(k, meta)
 			}
 			for _, i := range j.indexes[n] {

@@ -29,6 +29,7 @@ type comparison struct {
 	path        string // the prefix of the checkpoints' file names
 	identity    string
 	share       *spill.Share  // may be nil
+	keyBytes    int64         // the expected size of the files for each row
 	bufferBytes int           // for each sorter
 	retryDelay  time.Duration // before the first retry of keys that changed
 
@@ -50,12 +51,15 @@ func (c *comparison) openSorter(suffix string, state any) (_ *spill.Sorter, resu
 	return s, resumed, err
 }
 
-// tableReader reads an output's rows. A row is valid only during the call that receives it.
+// tableReader reads an output's rows, with digests of the form [compare.Verbatim]. A row is valid only during
+// the call that receives it.
 type tableReader interface {
 	estimateRows(ctx context.Context) (int64, error)
 	// readRange reads the range after a key, and returns its last key, or nil at the table's end.
-	readRange(ctx context.Context, after snapshot.Key, visit func(*row) error) (snapshot.Key, error)
+	readRange(ctx context.Context, after snapshot.Key, keepReadings bool, visit func(*row) error) (snapshot.Key, error)
 	readKeys(ctx context.Context, keys []rows.Key, visit func(*row) error) error
+	// decodeValues returns the values of a row with readings in the form [compare.Decoded].
+	decodeValues(r *row) [2]uint64
 	// lookupKey returns the key of the record's row, or nil if it cannot be mapped to columns.
 	lookupKey(ctx context.Context, r *record) rows.Key
 	// compareRow returns the printable key of a row from readKeys, and compares the row with the
@@ -63,7 +67,8 @@ type tableReader interface {
 	compareRow(ctx context.Context, r *row, with *record) (string, compare.Result, error)
 }
 
-// topicReader reads an output's records. A record is valid only during the call that receives it.
+// topicReader reads an output's records, with digests of the form [compare.Verbatim]. A record is valid only
+// during the call that receives it.
 type topicReader interface {
 	startOffsets() topic.Offsets
 	endOffsets(ctx context.Context) (topic.Offsets, error)
@@ -71,15 +76,16 @@ type topicReader interface {
 	read(ctx context.Context, from, to topic.Offsets, visit func(*record) error) error
 	// readAt skips the offsets whose records no longer exist.
 	readAt(ctx context.Context, partition int32, offsets []int64, visit func(*record) error) error
+	// decode changes the digest of a record to the form [compare.Decoded].
+	decode(ctx context.Context, r *record) error
 }
 
 // row is a row of the table, encoded as the connector would publish it.
 type row struct {
 	rowDigest
 	key, snapshotKey keyHash            // in the stream's and the snapshot's reading
-	slots            [2]compare.Slot    // in both readings; zero unless they are checked
 	rejection        *Finding           // nil unless the connector cannot encode the row
-	readings         []compare.Expected // set only by readKeys
+	readings         []compare.Expected // set by readKeys, and on request
 }
 
 func (r *row) hasAlias() bool { return r.key != r.snapshotKey }
@@ -140,6 +146,10 @@ func (c *comparison) catchUp(ctx context.Context, position *topic.Offsets, visit
 		return err
 	}
 	c.meter.startStep(Reading, 0, 0)
+	if err := c.readToEnd(ctx, position, visit); err != nil {
+		return err
+	}
+	// During a long read, compaction can replace a key's records with one beyond the read's end.
 	return c.readToEnd(ctx, position, visit)
 }
 

@@ -86,7 +86,7 @@ func (m *model) verify(t *testing.T, path string, bufferBytes int) (map[int]Outc
 	}
 	defer candidates.Close()
 	found := map[int]Outcome{}
-	return found, c.recheck(t.Context(), candidates, c.scanned.Topic.Position, func(o *observation) error {
+	return found, c.recheck(t.Context(), candidates, &c.scanned.Topic.Position, func(o *observation) error {
 		key := o.lookup
 		if key == nil {
 			key = o.live[0].raw.Key

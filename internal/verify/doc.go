@@ -7,12 +7,12 @@
 //     reads the remaining records.
 //  2. The join visits the digests by key. A row is correct if it equals the last record before it
 //     was read, or a later one. Any other key is a candidate.
-//  3. The recheck repeats both stages for the candidates, in rounds. A candidate becomes a finding
-//     if it had no record during a round, its row is the same before and after that round, and its
-//     records still exist afterwards. The last condition detects a tombstone that compaction
-//     removed before it was read.
+//  3. The recheck rereads and decodes the candidates, in rounds that repeat both stages. A candidate
+//     becomes a finding if it has had no record since the scan or the previous round read its row, that
+//     row is unchanged, and its records still exist. The last condition detects a tombstone that
+//     compaction removed before it was read.
 //
-// The scan and the candidates have checkpoints. They contain hashes, offsets and the rows' keys,
+// The scan, the candidates and the findings have checkpoints. They contain hashes, offsets and keys,
 // but no other values: the recheck reads a finding's row and record again to describe it.
 //
 // The decisions are pure: history.go and classify.go judge one key, and package decide the output. The

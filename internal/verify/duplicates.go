@@ -37,6 +37,9 @@ func (c *comparison) rereadDuplicates(ctx context.Context, candidates, found *sp
 	flush := func() error {
 		defer clear(batch)
 		return readLocations(ctx, c.topic, batch, func(entry []byte, r *record) error {
+			if err := c.topic.decode(ctx, r); err != nil {
+				return err
+			}
 			return found.Add(append(append(r.append(entry), r.key[:]...), r.raw.Key...))
 		})
 	}

@@ -1,7 +1,6 @@
 package verify
 
 import (
-	"encoding/binary"
 	"slices"
 
 	"cdcd/internal/verify/compare"
@@ -16,7 +15,6 @@ type history struct {
 	truncated topic.Offsets
 	rechecked bool
 	changed   bool
-	stranded  bool // see scanState.Stranded
 	// agreed has an element for each of candidate.last. It is true if that partition and encoding
 	// agreed with the table at the row's end offsets or later. An absent row has the first ones.
 	agreed []bool
@@ -24,7 +22,7 @@ type history struct {
 
 func (h *history) reset(key keyHash) {
 	h.candidate = candidate{key: key, row: rowDigest{lookup: h.row.lookup[:0]}, last: h.last[:0]}
-	h.rechecked, h.changed, h.stranded, h.agreed = false, false, false, h.agreed[:0]
+	h.rechecked, h.changed, h.agreed = false, false, h.agreed[:0]
 }
 
 func (h *history) add(tag byte, body []byte) {
@@ -32,7 +30,7 @@ func (h *history) add(tag byte, body []byte) {
 	case tagRow:
 		// A row is read twice if it moves, or if its range is retried. The later read sorts last.
 		h.hasRow = true
-		h.row.parse(body)
+		h.row.parse(body, h.key)
 	case tagRecheck:
 		h.rechecked = true
 		h.changed = h.changed || body[0] == 0
@@ -40,17 +38,19 @@ func (h *history) add(tag byte, body []byte) {
 		var r recordDigest
 		r.parse(body)
 		h.addRecord(r)
-	case tagSlots:
-		h.stranded = slices.ContainsFunc(h.last, func(r recordDigest) bool {
-			slot := uint64(compare.SlotOf(r.encoding, r.Partition))
-			return holdsRow(r) && slot != binary.BigEndian.Uint64(body) && slot != binary.BigEndian.Uint64(body[8:])
-		})
 	}
-	h.settled = h.rechecked && !h.changed
+	h.settled = !h.changed
+}
+
+// isStranded reports whether the key counts for scanState.Stranded.
+func (h *history) isStranded() bool {
+	return h.row.slots[0] != 0 && slices.ContainsFunc(h.last, func(r recordDigest) bool {
+		return holdsRow(r) && !slices.Contains(h.row.slots[:], compare.SlotOf(r.encoding, r.Partition))
+	})
 }
 
 func (h *history) addRecord(r recordDigest) {
-	i := slices.IndexFunc(h.last, func(l recordDigest) bool { return l.Partition == r.Partition && l.encoding == r.encoding })
+	i := slices.IndexFunc(h.last, r.sharesSlot)
 	if r.kind == compare.Foreign {
 		if i < 0 || h.last[i].kind != compare.Revealing {
 			return

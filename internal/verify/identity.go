@@ -10,7 +10,7 @@ import (
 
 // checkpointVersion identifies the format and the meaning of the work files. Raise it if a release must not
 // resume the scans of an earlier one. See also [compare.DigestVersion].
-const checkpointVersion = 1
+const checkpointVersion = 2
 
 // formatIdentity is part of the identity of every checkpoint.
 func formatIdentity() string { return fmt.Sprint(checkpointVersion, compare.DigestVersion) }

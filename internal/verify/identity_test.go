@@ -60,7 +60,7 @@ func describeType(t reflect.Type) string {
 // describeState returns the structure of the checkpointed state, and the numbers that entries contain.
 func describeState() string {
 	columns, tuples := rows.Key{1, byte(event.String), 2, 1, 'a'}.Values()
-	return fmt.Sprintf("%s%v %v %d %d", describeType(reflect.TypeFor[scanState]()), columns, tuples,
+	return fmt.Sprintf("%s%s%v %v %d %d", describeType(reflect.TypeFor[scanState]()), describeType(reflect.TypeFor[findingsState]()), columns, tuples,
 		[]compare.Kind{compare.Live, compare.Deleted, compare.Truncate, compare.Foreign, compare.Unreadable, compare.Keyless, compare.Revealing},
 		[]event.Kind{event.Null, event.Int, event.Decimal, event.Enum, event.Date, event.Datetime, event.String, event.Binary, event.Vector})
 }
@@ -68,9 +68,9 @@ func describeState() string {
 func addSampleEntries(t *testing.T, s *spill.Sorter) {
 	t.Helper()
 	w := entryWriter{Sorter: s}
-	r := row{rowDigest: rowDigest{ends: 1, values: [2]uint64{2, 3}, lookup: []byte{4}}, key: keyHash{5}, snapshotKey: keyHash{6}, slots: [2]compare.Slot{7, 8}}
+	r := row{rowDigest: rowDigest{ends: 1, values: [2]uint64{2, 3}, slots: [2]compare.Slot{7, 8}, lookup: []byte{4, 0}}, key: keyHash{5}, snapshotKey: keyHash{6}}
 	last := recordDigest{Location: Location{9, 10}, encoding: 11, value: 12, size: 13, kind: compare.Deleted}
-	c := candidate{key: r.key, hasRow: true, row: r.rowDigest, last: []recordDigest{last}}
+	c := candidate{key: r.key, hasRow: true, row: r.rowDigest, last: []recordDigest{last}, write: (&write{14, []byte{15}, []byte{16}}).append(nil)}
 	check(t, errors.Join(w.writeRow(&r), w.writeRecord(r.key, &last), w.write(c.append(nil))))
 }
 

@@ -2,7 +2,6 @@ package verify
 
 import (
 	"context"
-	"encoding/binary"
 	"slices"
 
 	"cdcd/internal/verify/spill"
@@ -26,13 +25,27 @@ func (w *entryWriter) writeRow(r *row) error {
 			return err
 		}
 	}
-	if r.slots[0] != 0 {
-		entry := binary.BigEndian.AppendUint64(startEntry(w.buf, r.key, tagSlots), uint64(r.slots[0]))
-		if err := w.write(binary.BigEndian.AppendUint64(entry, uint64(r.slots[1]))); err != nil {
+	return w.write(r.append(startEntry(w.buf, r.key, tagRow), r.key))
+}
+
+// writeMark makes a recheck's join consider a key.
+func (w *entryWriter) writeMark(key keyHash, unchanged bool) error {
+	return w.write(append(startEntry(w.buf, key, tagRecheck), boolByte(unchanged)))
+}
+
+// writeCandidate writes the entries from which a join has made c, and marks the key as changed.
+func (w *entryWriter) writeCandidate(c *candidate) error {
+	if c.hasRow {
+		if err := w.write(c.row.append(startEntry(w.buf, c.key, tagRow), c.key)); err != nil {
 			return err
 		}
 	}
-	return w.write(r.append(startEntry(w.buf, r.key, tagRow)))
+	for i := range c.last {
+		if err := w.writeRecord(c.key, &c.last[i]); err != nil {
+			return err
+		}
+	}
+	return w.writeMark(c.key, false)
 }
 
 func (w *entryWriter) writeRecord(key keyHash, r *recordDigest) error {
@@ -60,7 +73,7 @@ func (c *comparison) join(ctx context.Context, in joinInput, candidates *spill.S
 	h := history{ends: in.ends, truncated: c.scanned.Truncated}
 	out := entryWriter{Sorter: candidates}
 	finishKey := func() error {
-		if h.stranded && !in.recheck {
+		if !in.recheck && h.isStranded() {
 			c.scanned.Stranded++
 		}
 		if !in.recheck && slices.ContainsFunc(h.last, holdsRow) {
@@ -81,7 +94,7 @@ func (c *comparison) join(ctx context.Context, in joinInput, candidates *spill.S
 		}
 		if tag == tagRow && h.hasRow && !in.recheck {
 			var other rowDigest
-			other.parse(body)
+			other.parse(body, key)
 			c.scanned.Collisions.addPair(h.row.lookup, other.lookup)
 		}
 		h.add(tag, body)

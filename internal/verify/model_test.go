@@ -121,7 +121,7 @@ func (m *model) barrier(context.Context) error {
 
 func (m *model) estimateRows(context.Context) (int64, error) { return modelKeys, nil }
 
-func (m *model) readRange(ctx context.Context, after snapshot.Key, visit func(*row) error) (snapshot.Key, error) {
+func (m *model) readRange(ctx context.Context, after snapshot.Key, _ bool, visit func(*row) error) (snapshot.Key, error) {
 	var id int
 	if after != nil {
 		id, _ = strconv.Atoi(after[0])
@@ -150,6 +150,8 @@ func (m *model) readKeys(_ context.Context, keys []rows.Key, visit func(*row) er
 	})
 }
 
+func (*model) decodeValues(r *row) [2]uint64 { return r.values }
+
 func (m *model) lookupKey(_ context.Context, r *record) rows.Key {
 	if m.unmappable {
 		return nil
@@ -163,6 +165,8 @@ func (m *model) compareRow(_ context.Context, r *row, with *record) (string, com
 	}
 	return "", compare.Result{Outcome: compare.Different, Columns: []compare.Difference{{Column: "v", Table: "value"}}}, nil
 }
+
+func (*model) decode(context.Context, *record) error { return nil }
 
 func (m *model) startOffsets() topic.Offsets { return nil }
 

@@ -12,13 +12,14 @@ import (
 
 // observation is a candidate whose records and row have been read again.
 type observation struct {
-	before candidate
-	live   []*record // the candidate's live records that still exist
-	lookup rows.Key  // nil if the row could not be read by key
-	row    *row      // nil if absent
-	rowKey string
-	result compare.Result // set if there is a row and exactly one record that holds one
-	hidden compare.Result // the hidden values in the live records; set for a finding without a row
+	before   candidate
+	live     []*record // the candidate's live records that still exist
+	lookup   rows.Key  // nil if the row could not be read by key
+	row      *row      // nil if absent
+	verbatim [2]uint64 // its values as the scan has them
+	rowKey   string
+	result   compare.Result // set if there is a row and exactly one record that holds one
+	hidden   compare.Result // the hidden values in the live records; set for a finding without a row
 
 	truncated bool // a truncate follows that record
 	filtered  bool // row is nil, but the table has a row that a filter drops
@@ -28,7 +29,11 @@ type observation struct {
 
 // rowRecords returns o.live without the deletes that contain hidden values.
 func (o *observation) rowRecords() []*record {
-	return slices.DeleteFunc(slices.Clone(o.live), func(r *record) bool { return !holdsRow(r.recordDigest) })
+	lacksRow := func(r *record) bool { return !holdsRow(r.recordDigest) }
+	if !slices.ContainsFunc(o.live, lacksRow) {
+		return o.live
+	}
+	return slices.DeleteFunc(slices.Clone(o.live), lacksRow)
 }
 
 // repairTargets returns the records that a repair replaces. It repeats no delete of a row that exists,
@@ -105,6 +110,10 @@ func (c *comparison) observeFiltered(ctx context.Context, batch []*observation) 
 
 func (c *comparison) observeRow(ctx context.Context, o *observation, r *row) (err error) {
 	o.row = &row{key: r.key, snapshotKey: r.snapshotKey, rowDigest: rowDigest{values: r.values, lookup: bytes.Clone(r.lookup)}}
+	o.verbatim = r.values
+	if !o.confirmed() { // it joins the round
+		o.row.values = c.table.decodeValues(r)
+	}
 	var with *record
 	if len(o.rowRecords()) == 1 && len(o.live) == o.before.countLive() {
 		with, o.truncated = o.live[0], o.live[0].precedes(c.scanned.Truncated)
@@ -157,11 +166,20 @@ func readLocations[T any](ctx context.Context, t topicReader, wanted map[Locatio
 	return nil
 }
 
+// cloneRecord allocates all bytes at once.
 func cloneRecord(r *topic.Record) *topic.Record {
+	data := make([]byte, 0, r.Size())
+	copyBytes := func(b []byte) []byte {
+		if b == nil {
+			return nil
+		}
+		data = append(data, b...)
+		return slices.Clip(data[len(data)-len(b):])
+	}
 	clone := *r
-	clone.Key, clone.Value, clone.Headers = bytes.Clone(r.Key), bytes.Clone(r.Value), nil
-	for _, h := range r.Headers {
-		clone.Headers = append(clone.Headers, topic.Header{Key: h.Key, Value: bytes.Clone(h.Value)})
+	clone.Key, clone.Value, clone.Headers = copyBytes(r.Key), copyBytes(r.Value), slices.Clone(r.Headers)
+	for i, h := range r.Headers {
+		clone.Headers[i].Value = copyBytes(h.Value)
 	}
 	return &clone
 }

@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -11,7 +12,9 @@ import (
 	"cdcd/internal/server"
 	"cdcd/internal/verify/compare"
 	"cdcd/internal/verify/decide"
+	"cdcd/internal/verify/rows"
 	"cdcd/internal/verify/spill"
+	"cdcd/internal/verify/topic"
 )
 
 // sorterBytes is the buffer of each sorter. At most three are full at the same time.
@@ -20,23 +23,32 @@ const sorterBytes = 12 << 20
 // outputRun is one attempt to verify an output. It turns observations into a result.
 type outputRun struct {
 	*verifier
-	output  *compare.Output
-	table   *databaseTable
-	topic   *kafkaTopic
-	repairs *repairQueue
-	scanned *scanState
-	facts   *circumstances // nil until the first finding after each barrier
-	result  Result
+	output *compare.Output
+	table  *databaseTable
+	topic  *kafkaTopic
+	pass
+	findings entryWriter // has no sorter unless the pass stores them
+	scanned  *scanState
+	facts    *circumstances // nil until the first finding after each barrier
+	result   Result
+	// unchecked counts the stored findings that a repair has sent without a recheck.
+	unchecked int64
 
 	// These fields are set if a key without a row, or one with a row, has a value that the connector does not write.
 	unreadableExtra, unreadableRow bool
 }
 
-// verifyOutput replaces the result if it succeeds. A later call rechecks the same candidates.
-func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, result *Result, repairs *repairQueue) (err error) {
+// pass describes one of the comparisons of an output. The zero value is the first, which plans the repair.
+type pass struct {
+	repairs *repairQueue // set in the second, which sends the findings instead of a result
+	proves  bool         // set in the third, which reports those that remain
+}
+
+// verifyOutput replaces the result if it succeeds. A later pass rechecks the same candidates.
+func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, result *Result, p pass) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // closes the locator's connections
-	r := &outputRun{verifier: v, output: output, repairs: repairs}
+	r := &outputRun{verifier: v, output: output, pass: p}
 	if r.table, err = openTable(v.db, output, v.Config.WholeFloats()); err != nil {
 		return err
 	}
@@ -58,6 +70,10 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 		c.bufferBytes, c.yield, r.table.pace = unattendedSorterBytes, u.Yield, u.Pace
 		c.share = u.Quota.Open(spill.Job{Dir: v.dir, Name: hashStrings(v.Config.Name, filepath.Base(c.path)), Version: v.Identity})
 		defer c.share.Close()
+		c.keyBytes = spill.OtherKeyBytes
+		if output.HasIntegerKey() {
+			c.keyBytes = spill.IntegerKeyBytes
+		}
 	}
 	r.scanned = &c.scanned
 	r.scanned.Table.Serial, r.scanned.Topic.Serial = v.checkpoint.serial, v.checkpoint.serial // a resumed scan restores its own
@@ -76,17 +92,74 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 			r.result.situation.Found[decide.Stranded] = r.scanned.Stranded
 		}
 	}
-	if err := c.recheck(ctx, candidates, r.scanned.Topic.Position, func(o *observation) error { return r.addFinding(ctx, o) }); err != nil {
+	if err := r.recheck(ctx, c, candidates); err != nil {
 		return err
 	}
 	r.addKeyless()
-	for _, complete := range []func(context.Context) error{r.addDamagedLabels, r.addCollisions, r.decideRepair} {
+	for _, complete := range []func(context.Context) error{r.addDamagedLabels, r.addCollisions} {
 		if err := complete(ctx); err != nil {
 			return err
 		}
 	}
+	if r.repairs != nil {
+		r.repairs.found = r.result.Counts.Total() + r.unchecked
+		return nil
+	}
+	if err := r.decideRepair(ctx); err != nil {
+		return err
+	}
 	*result = r.result
 	return nil
+}
+
+// recheck adds the findings among the scan's candidates.
+func (r *outputRun) recheck(ctx context.Context, c *comparison, candidates *spill.Sorter) error {
+	position := r.scanned.Topic.Position
+	report := func(o *observation) error { return r.addFinding(ctx, o) }
+	if r.Confirm == nil {
+		return c.recheck(ctx, candidates, &position, report)
+	}
+	if r.pass == (pass{}) {
+		return r.storeFindings(c, func() error { return c.recheck(ctx, candidates, &position, report) }, &position)
+	}
+	var state findingsState
+	findings, err := c.openFindings(&state)
+	if err != nil {
+		return err
+	}
+	if findings != nil {
+		defer findings.Close()
+		candidates.Close()
+		// No row may be read below, which would otherwise reveal DDL.
+		if err := r.table.CheckDefinition(ctx); err != nil {
+			return tableError{err}
+		}
+		if r.proves {
+			candidates, err = c.dropRepaired(ctx, findings, state, &position)
+		} else {
+			candidates, err = c.sendWrites(ctx, findings, func(finding *candidate, w *write) error {
+				r.unchecked++
+				return r.repairs.add(ctx, r.output, w.lookup, w.liveRecords(finding), w.class)
+			})
+		}
+		defer candidates.Close()
+	}
+	if err != nil {
+		return err
+	}
+	return c.recheck(ctx, candidates, &position, report)
+}
+
+// storeFindings stores the findings that recheck adds. It advances position.
+func (r *outputRun) storeFindings(c *comparison, recheck func() error, position *topic.Offsets) (err error) {
+	if r.findings.Sorter, _, err = c.openSorter(findingsSuffix, new(findingsState)); err != nil {
+		return err
+	}
+	defer r.findings.Close()
+	if err := cmp.Or(r.findings.Reset(), recheck()); err != nil || r.findings.Len() == 0 {
+		return err
+	}
+	return r.findings.Checkpoint(findingsState{*position})
 }
 
 // newComparison prepares the comparison of the open table and topic.
@@ -205,24 +278,43 @@ func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
 		r.result.Unlisted++
 	}
 	r.result.situation.Found[v.class]++
-	if !decide.Writable.Has(v.class) {
-		return nil
-	}
-	// The row can be deleted before the repair, so a record is always sent with its own key.
-	key, targets := o.lookup, o.repairTargets()
-	if len(targets) > 0 {
-		key = r.table.lookupKey(ctx, targets[0])
-		r.noteTarget(targets[0], v.class)
-	}
-	if key == nil {
-		r.result.situation.Unaddressable[v.class]++
-		return nil
-	}
-	if r.repairs == nil {
+	key, targets := r.addressFinding(ctx, o, v.class)
+	switch {
+	case r.findings.Sorter != nil:
+		return r.storeFinding(o, write{class: v.class, lookup: key}, targets)
+	case key == nil || r.repairs == nil:
 		return nil
 	}
 	r.restoreOldRows(ctx, o)
 	return r.repairs.add(ctx, r.output, key, targets, v.class)
+}
+
+// addressFinding returns the row and the records that a repair writes. The key is nil if it cannot write them.
+func (r *outputRun) addressFinding(ctx context.Context, o *observation, class decide.Class) (key rows.Key, targets []*record) {
+	if !decide.Writable.Has(class) {
+		return nil, nil
+	}
+	// The row can be deleted before the repair, so a record is always sent with its own key.
+	key, targets = o.lookup, o.repairTargets()
+	if len(targets) > 0 {
+		key = r.table.lookupKey(ctx, targets[0])
+		r.noteTarget(targets[0], class)
+	}
+	if key == nil {
+		r.result.situation.Unaddressable[class]++
+	}
+	return key, targets
+}
+
+// storeFinding omits the write of a delete, which needs the old row, and is always rechecked.
+func (r *outputRun) storeFinding(o *observation, w write, targets []*record) error {
+	if len(targets) == 1 {
+		w.key = targets[0].raw.Key
+	}
+	if w.lookup != nil && o.row != nil && (len(targets) == 0 || len(w.key) > 0) {
+		o.before.write = w.append(nil)
+	}
+	return r.findings.write(o.before.append(r.findings.buf[:0]))
 }
 
 // countFinding returns the number of findings like v so far. Retained keys count separately, so that

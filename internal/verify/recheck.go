@@ -4,8 +4,9 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/binary"
 	"slices"
+
+	"github.com/cespare/xxhash/v2"
 
 	"cdcd/internal/verify/spill"
 	"cdcd/internal/verify/topic"
@@ -14,7 +15,7 @@ import (
 )
 
 const (
-	// A finding needs two rounds. Further rounds retry the keys that changed.
+	// A finding needs one round after a fresh scan, and otherwise two. Further rounds retry the keys that changed.
 	minRounds = 2
 	maxRounds = 8
 
@@ -23,18 +24,18 @@ const (
 )
 
 // recheck calls report once for each candidate that is still not correct. The candidates reflect
-// the topic up to position. It closes their sorter to release its memory.
-func (c *comparison) recheck(ctx context.Context, candidates *spill.Sorter, position topic.Offsets, report func(*observation) error) error {
+// the topic up to position, which it advances. It closes their sorter to release its memory.
+func (c *comparison) recheck(ctx context.Context, candidates *spill.Sorter, position *topic.Offsets, report func(*observation) error) error {
 	for n := 1; candidates.Len() > 0; n++ {
 		if n > minRounds {
 			if err := retry.Sleep(ctx, c.retryDelay<<(n-minRounds-1)); err != nil {
 				return err
 			}
 		}
-		r := round{comparison: c, report: report, final: n == maxRounds, filter: newKeyFilter(candidates.Len())}
+		r := round{comparison: c, report: report, first: n == 1, final: n == maxRounds, filter: newKeyFilter(candidates.Len())}
 		remaining := c.newSorter()
 		defer remaining.Close() //nolint:gocritic // at most maxRounds
-		if err := r.run(ctx, candidates, &position, remaining); err != nil {
+		if err := r.run(ctx, candidates, position, remaining); err != nil {
 			return err
 		}
 		candidates.Close()
@@ -43,12 +44,12 @@ func (c *comparison) recheck(ctx context.Context, candidates *spill.Sorter, posi
 	return nil
 }
 
-// round rereads the candidates. It reports those that the previous round has settled, and joins
-// the others with the topic's new records.
+// round rereads the candidates. It reports those that the scan or the previous round has settled, and joins
+// the others with the topic's new records. Its join uses the form [compare.Decoded].
 type round struct {
 	*comparison
-	report func(*observation) error
-	final  bool
+	report       func(*observation) error
+	first, final bool
 
 	entries   entryWriter
 	filter    keyFilter
@@ -71,11 +72,7 @@ func (r *round) run(ctx context.Context, candidates *spill.Sorter, position *top
 			return err
 		}
 	}
-	if err := r.catchUp(ctx, position, r.addRecord); err != nil {
-		return err
-	}
-	// During a long read, compaction can replace a key's records with one beyond the read's end.
-	if err := r.readToEnd(ctx, position, r.addRecord); err != nil {
+	if err := r.catchUp(ctx, position, func(found *record) error { return r.addRecord(ctx, found) }); err != nil {
 		return err
 	}
 	in := joinInput{sorters: []*spill.Sorter{r.entries.Sorter}, ends: []topic.Offsets{end}, aliases: r.aliases, recheck: true}
@@ -105,6 +102,7 @@ func (r *round) observeAll(ctx context.Context, candidates *spill.Sorter) error 
 		}
 		o := &observation{}
 		o.before.parse(entry)
+		o.before.settled = o.before.settled && !(r.first && r.scanned.stale)
 		batch, previous = append(batch, o), append(previous[:0], entry...)
 		size += len(entry)
 		for _, last := range o.before.last {
@@ -123,6 +121,9 @@ func (r *round) decideBatch(ctx context.Context, batch []*observation) error {
 	// The report lists the first findings, so these must be the ones with values.
 	slices.SortStableFunc(batch, func(a, b *observation) int { return cmp.Compare(boolByte(b.hasValues), boolByte(a.hasValues)) })
 	for _, o := range batch {
+		if r.first && o.lookup == nil { // the scan misses a row that moves within the table, perhaps without a record
+			o.before.settled = false
+		}
 		switch {
 		case err != nil:
 			return err
@@ -131,14 +132,14 @@ func (r *round) decideBatch(ctx context.Context, batch []*observation) error {
 		case o.confirmed() || r.final:
 			err = r.report(o)
 		default:
-			err = r.addCandidate(o)
+			err = r.addCandidate(ctx, o)
 		}
 	}
 	return err
 }
 
 // addCandidate adds the entries of a candidate to this round's join.
-func (r *round) addCandidate(o *observation) error {
+func (r *round) addCandidate(ctx context.Context, o *observation) error {
 	r.needsScan = r.needsScan || (o.lookup == nil && len(o.live) > 0)
 	if o.row != nil {
 		if err := r.addRow(o.row); err != nil {
@@ -154,6 +155,11 @@ func (r *round) addCandidate(o *observation) error {
 		}
 	}
 	for _, live := range o.live {
+		if live.raw.Value != nil { // see rereadDuplicates for the others
+			if err := r.topic.decode(ctx, live); err != nil {
+				return err
+			}
+		}
 		// The record's own key differs from the candidate's if the join has resolved an alias.
 		if live.key != o.before.key {
 			if err := r.markKey(live.key, o); err != nil {
@@ -169,7 +175,7 @@ func (r *round) addCandidate(o *observation) error {
 
 func (r *round) markKey(key keyHash, o *observation) error {
 	r.filter.add(key)
-	return r.entries.write(append(startEntry(r.entries.buf, key, tagRecheck), boolByte(o.unchanged())))
+	return r.entries.writeMark(key, o.unchanged())
 }
 
 func (r *round) addRow(found *row) error {
@@ -179,9 +185,12 @@ func (r *round) addRow(found *row) error {
 	return r.entries.writeRow(found)
 }
 
-func (r *round) addRecord(found *record) error {
+func (r *round) addRecord(ctx context.Context, found *record) error {
 	if !found.affectsKey() || !r.filter.mayContain(found.key) {
 		return nil
+	}
+	if err := r.topic.decode(ctx, found); err != nil {
+		return err
 	}
 	return r.entries.writeRecord(found.key, &found.recordDigest)
 }
@@ -195,11 +204,12 @@ func (r *round) scanForCandidates(ctx context.Context) error {
 	r.meter.startStep(Rechecking, 0, estimate)
 	var after snapshot.Key
 	for {
-		after, err = r.table.readRange(ctx, after, func(found *row) error {
+		after, err = r.table.readRange(ctx, after, true, func(found *row) error {
 			r.meter.done.Add(1)
 			if found.rejection != nil || (!r.filter.mayContain(found.key) && !r.filter.mayContain(found.snapshotKey)) {
 				return nil
 			}
+			found.values = r.table.decodeValues(found)
 			return r.addRow(found)
 		})
 		if err != nil || after == nil {
@@ -213,10 +223,17 @@ type keyFilter []uint64
 
 func newKeyFilter(keys int64) keyFilter { return make(keyFilter, min(keys+1<<8, 1<<19)) }
 
-func (f keyFilter) word(key keyHash) *uint64 {
-	return &f[binary.LittleEndian.Uint64(key[:])%uint64(len(f))]
+func (f keyFilter) locate(key keyHash) (word *uint64, bit uint64) {
+	hash := xxhash.Sum64(key[:])
+	return &f[hash/64%uint64(len(f))], 1 << (hash % 64)
 }
 
-func (f keyFilter) add(key keyHash) { *f.word(key) |= 1 << (key[8] % 64) }
+func (f keyFilter) add(key keyHash) {
+	word, bit := f.locate(key)
+	*word |= bit
+}
 
-func (f keyFilter) mayContain(key keyHash) bool { return *f.word(key)&(1<<(key[8]%64)) != 0 }
+func (f keyFilter) mayContain(key keyHash) bool {
+	word, bit := f.locate(key)
+	return *word&bit != 0
+}

@@ -51,7 +51,7 @@ func recheckAll(t *testing.T, c *comparison) (found []*observation) {
 	candidates, err := c.findCandidates(t.Context())
 	check(t, err)
 	defer candidates.Close()
-	check(t, c.recheck(t.Context(), candidates, c.scanned.Topic.Position, func(o *observation) error {
+	check(t, c.recheck(t.Context(), candidates, &c.scanned.Topic.Position, func(o *observation) error {
 		found = append(found, o)
 		return nil
 	}))

@@ -3,7 +3,6 @@ package verify
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -30,13 +29,15 @@ func (v *verifier) repairAll(ctx context.Context, tasks []task) error {
 	return nil
 }
 
-// repairTask rechecks a task's candidates twice: to repair the findings, which were not stored,
-// and to report those that remain. After a failure, the result keeps the findings from before the
-// repair, so that keys without a recheck cannot clear a mark.
+// repairTask repairs a task's findings, and reports those that remain. After a failure, the result keeps the
+// findings from before the repair, so that keys without a recheck cannot clear a mark.
 func (v *verifier) repairTask(ctx context.Context, t task) (err error) {
 	before := *t.result
 	queue := &repairQueue{send: v.sendRepair, decision: before.Decision, limit: before.Repairable, remaining: before.situation.Found}
 	queue.unattended, queue.deleteOnly, queue.legacy = v.Unattended != nil, v.DeleteExtra, v.checkpoint.marks == nil
+	if v.status.Protocol >= 5 {
+		queue.maxKeys = repair.MaxKeys
+	}
 	defer func() {
 		if queue.written == 0 || (err == nil && t.result.Skipped == "") {
 			return
@@ -49,18 +50,17 @@ func (v *verifier) repairTask(ctx context.Context, t task) (err error) {
 		}
 		t.result.Repaired, t.result.Partial = written, true
 	}()
-	if err := v.runTask(ctx, t, queue); err != nil {
+	if err := v.runTask(ctx, t, pass{repairs: queue}); err != nil {
 		return err
 	}
 	if err := queue.flush(ctx); err != nil {
 		return problem.Locatef("table %s: %w", t.table, err)
 	}
-	found := t.result.Counts.Total()
-	if err := v.runTask(ctx, t, nil); err != nil {
+	if err := v.runTask(ctx, t, pass{proves: true}); err != nil {
 		return err
 	}
 	t.result.Resumed = before.Resumed
-	t.result.Repaired = min(queue.written, max(0, found-t.result.Counts.Total()))
+	t.result.Repaired = min(queue.written, max(0, queue.found-t.result.Counts.Total()))
 	t.result.rewritten = t.result.staysIncomparable(&before, queue.written)
 	// A key that has no refusal was skipped, as during a long transaction.
 	t.result.transient = t.result.transient || (t.result.Repairable > 0 && (queue.refusal == "" || queue.transient))
@@ -110,7 +110,10 @@ type repairQueue struct {
 	// and the others by the columns of the record key. Keys with another limit are separate.
 	pending     []repair.Request
 	keys, bytes int
+	// Each flush doubles the size of a batch up to maxKeys, unless the connector has skipped most of one.
+	doublings, maxKeys int
 
+	found     int64 // the findings at the time of the repair
 	written   int64
 	refusal   string
 	transient bool // a later run may not meet the refusal
@@ -145,11 +148,8 @@ func (q *repairQueue) add(ctx context.Context, output *compare.Output, key rows.
 }
 
 func (q *repairQueue) addKey(ctx context.Context, request repair.Request, key repair.Key) error {
-	encoded, err := json.Marshal(key)
-	if err != nil {
-		return err
-	}
-	if q.keys == repair.MaxKeys || q.bytes+len(encoded) > repair.MaxBytes-requestOverhead {
+	size := key.MaxSize()
+	if q.keys == repair.BatchKeys<<q.doublings || q.bytes+size > repair.MaxBytes-requestOverhead {
 		if err := q.flush(ctx); err != nil {
 			return err
 		}
@@ -163,11 +163,14 @@ func (q *repairQueue) addKey(ctx context.Context, request repair.Request, key re
 	}
 	q.pending[i].Keys = append(q.pending[i].Keys, key)
 	q.keys++
-	q.bytes += len(encoded)
+	q.bytes += size
 	return nil
 }
 
 func (q *repairQueue) flush(ctx context.Context) error {
+	if repair.BatchKeys<<q.doublings < q.maxKeys {
+		q.doublings++
+	}
 	for _, request := range q.pending {
 		if err := q.sendKeys(ctx, request); errors.Is(err, repair.ErrRejected) {
 			q.refusal, q.transient = err.Error(), true // DDL causes a rejection too
@@ -191,6 +194,9 @@ func (q *repairQueue) sendKeys(ctx context.Context, request repair.Request) erro
 		var skipped []repair.Key
 		for _, i := range response.Retry {
 			skipped = append(skipped, request.Keys[i])
+		}
+		if len(skipped) > len(request.Keys)/2 {
+			q.doublings = 0
 		}
 		if len(skipped) == len(request.Keys) {
 			stalls++

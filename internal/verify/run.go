@@ -142,7 +142,7 @@ func (v *verifier) verifyAll(ctx context.Context) error {
 	v.tasks = slices.DeleteFunc(v.tasks, func(t task) bool { return !v.selectsState(t.outputID) })
 	for i, t := range v.tasks {
 		v.meter.startOutput(t.result, i+1, len(v.tasks))
-		if err := v.runTask(ctx, t, nil); err != nil {
+		if err := v.runTask(ctx, t, pass{}); err != nil {
 			return err
 		}
 		v.report.Results = append(v.report.Results, t.result)
@@ -183,9 +183,8 @@ func selectTasks(outputs map[outputID]*compare.Output, names []string) []task {
 	return tasks
 }
 
-// runTask verifies an output and sets its result. It passes the findings to repairs unless that is
-// nil. After DDL or a failover, it reconnects and retries.
-func (v *verifier) runTask(ctx context.Context, t task, repairs *repairQueue) error {
+// runTask is like verifyOutput, but reconnects and retries after DDL or a failover.
+func (v *verifier) runTask(ctx context.Context, t task, p pass) error {
 	for attempt := 1; ; attempt++ {
 		output := v.outputs[t.outputID]
 		if output == nil {
@@ -197,7 +196,7 @@ func (v *verifier) runTask(ctx context.Context, t task, repairs *repairQueue) er
 			t.result.Skipped, t.result.Ignored = output.Refusal, output.Eventful
 			return nil
 		}
-		err := v.verifyOutput(ctx, output, t.result, repairs)
+		err := v.verifyOutput(ctx, output, t.result, p)
 		if err == nil {
 			return nil
 		}

@@ -4,8 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"testing"
 	"testing/synctest"
@@ -138,5 +140,42 @@ func TestMeter_TimeLeftIgnoresResumedWork(t *testing.T) {
 	m.done.Add(100)
 	if p := m.progress(m.started.Add(time.Minute)); p.Done != 700 || p.Left != 3*time.Minute {
 		t.Errorf("got %+v", p)
+	}
+}
+
+func TestRepairQueue_GrowsBatches(t *testing.T) {
+	for _, c := range []struct {
+		maxKeys, fitting int
+		want             []int
+	}{
+		{0, repair.MaxKeys, slices.Repeat([]int{1000}, 23)},
+		{repair.MaxKeys, repair.MaxKeys, []int{1000, 2000, 4000, 8000, 8000}},
+		{repair.MaxKeys, 400, slices.Repeat([]int{1000, 600, 200}, 23)},
+	} {
+		var got []int
+		q := &repairQueue{maxKeys: c.maxKeys, send: func(_ context.Context, r repair.Request) (response repair.Response, _ error) {
+			got = append(got, len(r.Keys))
+			for i := c.fitting; i < len(r.Keys); i++ {
+				response.Retry = append(response.Retry, i)
+			}
+			return response, nil
+		}}
+		for range 23_000 {
+			check(t, q.addKey(t.Context(), repair.Request{}, repair.Key{}))
+		}
+		check(t, q.flush(t.Context()))
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
+func TestKey_MaxSizeBoundsJSON(t *testing.T) {
+	for _, data := range [][]byte{nil, {}, make([]byte, 100)} {
+		values := []event.Value{{Kind: math.MaxUint8, Num: math.MaxUint64, Bytes: data}}
+		k := repair.Key{Tuples: [][]event.Value{values, values}, Before: values, Record: &repair.Record{Key: data, Partition: math.MaxInt32}, KeepsRecord: true}
+		if text, err := json.Marshal(k); err != nil || len(text) >= k.MaxSize() {
+			t.Errorf("%s exceeds %d bytes: %v", text, k.MaxSize(), err)
+		}
 	}
 }

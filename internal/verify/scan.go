@@ -34,10 +34,11 @@ type tableState struct {
 	Started       time.Time
 	After         [][]byte // a snapshot.Key, whose literals need not be UTF-8
 	Done          bool
-	Ends          []topic.Offsets `json:"Marks"`
+	Ends          []topic.Offsets
 	Aliases       bool
 	Rows, Keyless int64
 	Rejections    []Finding // for the first of the Keyless rows
+	noted         time.Time // when the last of Ends was noted
 }
 
 // topicState is the checkpointed state of the topic's scan.
@@ -66,13 +67,14 @@ type scanState struct {
 	LiveKeys   int64
 	Collisions collisions
 	resumed    bool
+	stale      bool // the candidates are from a checkpoint, so their keys may have had further records
 }
 
 // findCandidates scans and joins, or resumes from a checkpoint. The caller closes the sorter.
 func (c *comparison) findCandidates(ctx context.Context) (*spill.Sorter, error) {
 	state := &c.scanned
 	candidates, complete, err := c.openSorter("-candidates", state)
-	state.resumed = complete
+	state.resumed, state.stale = complete, complete
 	if err == nil && !complete {
 		err = c.scanAndJoin(ctx, state, candidates)
 	}
@@ -138,18 +140,25 @@ func (c *comparison) scan(ctx context.Context, state *scanState, rows, records *
 	if err != nil {
 		return err
 	}
-	if err := c.claimSpace(ctx, max(estimate, state.Table.Rows)); err != nil {
+	if c.share != nil {
+		if err := c.share.Claim(c.keyBytes * max(estimate, state.Table.Rows)); err != nil {
+			return err
+		}
+	}
+	if err := c.noteEnds(ctx, &state.Table); err != nil {
 		return err
 	}
+	firstEnds := state.Table.Ends[0] // a later scan of the table has later ones
+	records.Supersedes = func(entry, previous []byte) bool { return supersedes(entry, previous, firstEnds) }
 	if state.Topic.Position == nil {
 		state.Topic.Position = c.topic.startOffsets()
 	}
 	c.meter.startStep(Reading, state.Table.Rows+state.Topic.Records, max(estimate, state.Table.Rows)+state.Topic.Records)
 	c.meter.rowsLeft.Store(estimate - state.Table.Rows)
 	defer c.meter.setResumable(time.Time{})
-	addRecord := func(r *record) error { return state.Topic.addRecord(r, records) }
 	tableRead, topicRead := make(chan struct{}), make(chan struct{})
 	group, groupCtx := errgroup.WithContext(ctx)
+	addRecord := func(r *record) error { return state.Topic.addRecord(groupCtx, r, records) }
 	// The table's reader decides when to yield, because the topic's state is valid at any time.
 	group.Go(func() (err error) {
 		defer panics.Recover(groupCtx, &err)
@@ -188,14 +197,9 @@ func (c *comparison) scanTable(ctx context.Context, state *tableState, out *scan
 	if state.Started.IsZero() {
 		state.Started = time.Now().UTC().Truncate(time.Second)
 	}
-	var noted time.Time
 	for !state.Done {
-		if time.Since(noted) >= endsInterval*time.Duration(len(state.Ends)) {
-			end, err := c.topic.endOffsets(ctx)
-			if err != nil {
-				return err
-			}
-			state.Ends, noted = append(state.Ends, end), time.Now()
+		if err := c.noteEnds(ctx, state); err != nil {
+			return err
 		}
 		if err := c.scanRange(ctx, state, out); err != nil {
 			return err
@@ -206,13 +210,25 @@ func (c *comparison) scanTable(ctx context.Context, state *tableState, out *scan
 			return ErrYielded
 		default:
 		}
-		if err := out.checkpointIfDue(); err != nil {
+		if err := out.checkpointIfDue(ctx); err != nil {
 			return err
 		}
 	}
 	c.meter.rowsLeft.Store(0)
 	c.meter.setResumable(state.Started)
 	return nil
+}
+
+// noteEnds adds the topic's end offsets to the state if they are due.
+func (c *comparison) noteEnds(ctx context.Context, state *tableState) error {
+	if time.Since(state.noted) < endsInterval*time.Duration(len(state.Ends)) {
+		return nil
+	}
+	end, err := c.topic.endOffsets(ctx)
+	if err == nil {
+		state.Ends, state.noted = append(state.Ends, end), time.Now()
+	}
+	return err
 }
 
 func (c *comparison) scanRange(ctx context.Context, state *tableState, out *scanWriter) error {
@@ -223,7 +239,7 @@ func (c *comparison) scanRange(ctx context.Context, state *tableState, out *scan
 	var count, keyless int64
 	rejections := state.Rejections
 	latest := uint32(len(state.Ends) - 1)
-	next, err := c.table.readRange(ctx, after, func(r *row) error {
+	next, err := c.table.readRange(ctx, after, false, func(r *row) error {
 		count++
 		if r.rejection != nil {
 			keyless++
@@ -252,8 +268,8 @@ func (c *comparison) scanRange(ctx context.Context, state *tableState, out *scan
 	return nil
 }
 
-func (s *topicState) addRecord(r *record, out *scanWriter) error {
-	if err := out.checkpointIfDue(); err != nil {
+func (s *topicState) addRecord(ctx context.Context, r *record, out *scanWriter) error {
+	if err := out.checkpointIfDue(ctx); err != nil {
 		return err
 	}
 	switch {
@@ -290,7 +306,11 @@ func (c *comparison) openScanWriter(suffix string, state any) (*scanWriter, erro
 	return &scanWriter{entryWriter: entryWriter{Sorter: sorter}, state: state, opened: time.Now(), due: minCheckpointInterval}, err
 }
 
-func (w *scanWriter) checkpointIfDue() error {
+func (w *scanWriter) checkpointIfDue(ctx context.Context) error {
+	if w.NeedsCompaction() {
+		w.saved = true
+		return w.Compact(ctx, w.state)
+	}
 	elapsed := time.Since(w.opened)
 	if elapsed < w.due {
 		return nil

@@ -35,7 +35,8 @@ type databaseTable struct {
 	pace          func(context.Context) error // see Unattended.Pace
 
 	batch     []row
-	published []bool // false for a row of the batch that a filter drops
+	arena     compare.Arena // holds its readings
+	published []bool        // false for a row of the batch that a filter drops
 }
 
 func openTable(db *rows.DB, output *compare.Output, wholeFloats bool) (*databaseTable, error) {
@@ -70,13 +71,13 @@ func (t *databaseTable) estimateRows(ctx context.Context) (int64, error) {
 	return n, wrapTableError(err)
 }
 
-func (t *databaseTable) readRange(ctx context.Context, after snapshot.Key, visit func(*row) error) (snapshot.Key, error) {
+func (t *databaseTable) readRange(ctx context.Context, after snapshot.Key, keepReadings bool, visit func(*row) error) (snapshot.Key, error) {
 	if err := t.pace(ctx); err != nil {
 		return nil, err
 	}
 	var visitErr error
 	next, err := t.ReadRange(ctx, after, func(b *rows.Batch) error {
-		visitErr = t.visitBatch(ctx, b, false, visit)
+		visitErr = t.visitBatch(ctx, b, keepReadings, visit)
 		return visitErr
 	})
 	return next, cmp.Or(visitErr, wrapTableError(err))
@@ -98,6 +99,7 @@ func (t *databaseTable) visitBatch(ctx context.Context, b *rows.Batch, keepReadi
 	t.batch = append(t.batch[:0], make([]row, b.Len())...)
 	t.published = append(t.published[:0], make([]bool, b.Len())...)
 	defer clear(t.batch) // releases the readings of large rows
+	defer t.arena.Reset()
 	var err error
 	if t.output.Name != event.ChangeTopicOnly {
 		err = t.digestReading(ctx, b.Contract(t.output.Name), keepReadings)
@@ -133,21 +135,28 @@ func (t *databaseTable) digestReading(ctx context.Context, reading *event.Rows, 
 			return err
 		}
 	}
-	return t.comparer.Rows(ctx, reading, func(i int, d compare.Digest, e compare.Expected) error {
+	return t.comparer.Rows(ctx, reading, func(i int, d compare.Digest) error {
 		r := &t.batch[i]
+		repeats := t.published[i] && d.Key == r.key && d.Value == r.values[1]
 		if !t.published[i] {
 			t.published[i], r.snapshotKey, r.values[0] = true, d.Key, d.Value
 		}
 		r.key, r.values[1] = d.Key, d.Value
 		if d.Kind == compare.Keyless {
-			key, reason := t.comparer.Rejection(e)
+			key, reason := t.comparer.Rejection()
 			r.rejection = &Finding{Outcome: Unknown, Key: key, Reason: "the connector cannot encode the row: " + reason}
 		}
-		if keep {
-			r.readings = append(r.readings, e.Clone())
+		if !keep || repeats || d.Kind == compare.Keyless {
+			return nil
 		}
-		return nil
+		e, err := t.comparer.DecodeRow(ctx, &t.arena)
+		r.readings = append(r.readings, e)
+		return err
 	})
+}
+
+func (t *databaseTable) decodeValues(r *row) [2]uint64 {
+	return [2]uint64{t.comparer.Value(r.readings[0]), t.comparer.Value(r.readings[len(r.readings)-1])}
 }
 
 func (t *databaseTable) lookupKey(ctx context.Context, r *record) rows.Key {

@@ -60,19 +60,24 @@ func (t *kafkaTopic) readAt(ctx context.Context, partition int32, offsets []int6
 func (t *kafkaTopic) digestRecords(ctx context.Context, visit func(*record) error) func(*topic.Record) error {
 	var r record
 	return func(raw *topic.Record) error {
-		d, err := t.comparer.Record(ctx, raw)
+		d, err := t.comparer.Record(ctx, raw, compare.Verbatim)
 		if err != nil {
 			return err
 		}
-		size := len(raw.Key) + len(raw.Value)
-		for _, h := range raw.Headers {
-			size += len(h.Value)
-		}
 		r = record{key: d.Key, raw: raw, recordDigest: recordDigest{
-			Location: Location{raw.Partition, raw.Offset}, encoding: d.Encoding, value: d.Value, size: uint32(size), kind: d.Kind,
+			Location: Location{raw.Partition, raw.Offset}, encoding: d.Encoding, value: d.Value, size: roundSize(raw.Size()), kind: d.Kind,
 		}}
 		return visit(&r)
 	}
+}
+
+func (t *kafkaTopic) decode(ctx context.Context, r *record) error {
+	if r.kind != compare.Live {
+		return nil
+	}
+	d, err := t.comparer.Record(ctx, r.raw, compare.Decoded)
+	r.value, r.kind = d.Value, d.Kind
+	return err
 }
 
 // newLocator first decodes a key, whose schema the locator can then recognize.

@@ -51,7 +51,7 @@ const (
 // Compare compares a record with the readings of its row. Each field may match any reading. If there
 // are no readings, the row does not exist. An error is a failure of the schema registry.
 func (c *Comparer) Compare(ctx context.Context, readings []Expected, r *topic.Record) (result Result, err error) {
-	switch kind, err := c.readRecord(ctx, r); {
+	switch kind, err := c.readRecord(ctx, r, Decoded); {
 	case errors.Is(err, decode.ErrUndecodable):
 		return Result{Outcome: Unknown, Reason: err.Error()}, nil
 	case err != nil:
@@ -126,6 +126,9 @@ func (c *Comparer) matchesAny(readings []Expected, want, got *cell) bool {
 func (c *Comparer) isEquivalent(want, got *cell) bool {
 	if want == nil || got.isFormerZero() {
 		return false
+	}
+	if want.field == got.field && want.value.Equal(got.value) {
+		return true
 	}
 	a, b := c.rowValue.normalize(want), c.topicValue.normalize(got)
 	if same := a.Equal(b); same || a.Kind != b.Kind || want.field == nil || want.field.column < 0 || c.output.contract != nil {

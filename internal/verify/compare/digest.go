@@ -2,9 +2,11 @@ package compare
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -35,36 +37,62 @@ const (
 // DigestVersion identifies the digests in work files. Raise it if any row or record gets another [Digest] or
 // [Slot], also because the connector converts a value differently. A resumed scan would otherwise accept
 // records that are now wrong.
-const DigestVersion = 1
+const DigestVersion = 2
 
 // Digest summarizes a record. Its hashes are the same in every process.
 type Digest struct {
-	Key      [16]byte // the hash of the decoded key
-	Encoding uint64   // the hash of the key's bytes; 0 for an expected record
-	Value    uint64   // the hash of the compared fields; 0 unless Kind is Live
+	Key      Key
+	Encoding uint32 // the hash of the key's bytes; 0 for an expected record
+	Value    uint64 // the hash of the compared fields; 0 unless Kind is Live
 	Kind     Kind
 }
 
+// valueMask shortens [Digest.Value] for the work files. A value is compared only with those of its own key, so
+// one difference in 10^14 goes unnoticed.
+const valueMask = 1<<48 - 1
+
+func hashEncoding(key []byte) uint32 { return uint32(xxhash.Sum64(key)) }
+
+// Form selects what [Digest.Value] summarizes. Only digests of the same form can be compared.
+type Form uint8
+
+// The forms.
+const (
+	// Decoded digests are equal if the fields have the same values.
+	Decoded Form = iota
+	// Verbatim digests are equal if the fields have the same bytes and types, so the Decoded ones are equal too.
+	// They take a fraction of the time.
+	Verbatim
+)
+
 // Expected is the decoded record of a row.
-type Expected struct {
-	key, value []cell
-	letter     []byte // the dead letter of a row that cannot be encoded
+type Expected struct{ key, value []cell }
+
+// Arena holds the memory of [Expected] records. The zero value is ready for use.
+type Arena struct {
+	cells []cell
+	data  []byte
 }
 
-// Clone returns a copy of e that shares no memory with a [Comparer].
-func (e Expected) Clone() Expected {
-	return Expected{cloneCells(e.key), cloneCells(e.value), bytes.Clone(e.letter)}
+// Reset invalidates the records. It releases the memory of large rows.
+func (a *Arena) Reset() {
+	clear(a.cells) // they may refer to an earlier, smaller buffer
+	a.cells, a.data = a.cells[:0], a.data[:0]
+	if cap(a.data) > maxRetained {
+		a.data = nil
+	}
 }
 
-// Size returns the approximate memory of a clone, in bytes.
-func (e Expected) Size() (size int) {
-	const cellBytes = 96
-	for _, cells := range [...][]cell{e.key, e.value} {
-		for i := range cells {
-			size += cellBytes + len(cells[i].value.Bytes)
+func (a *Arena) copyCells(cells []cell) []cell {
+	a.cells = append(a.cells, cells...)
+	cells = slices.Clip(a.cells[len(a.cells)-len(cells):])
+	for i := range cells {
+		if v := &cells[i].value; v.Bytes != nil {
+			a.data = append(a.data, v.Bytes...)
+			v.Bytes = slices.Clip(a.data[len(a.data)-len(v.Bytes):])
 		}
 	}
-	return size
+	return cells
 }
 
 // Comparer digests and compares the rows and records of an output. It is not safe for concurrent use.
@@ -72,9 +100,11 @@ type Comparer struct {
 	output                                 *Output
 	plan                                   format.Plan
 	batch                                  format.Batch
+	row                                    int // the record of batch that Rows is visiting
 	rowKey, rowValue, topicKey, topicValue *reader
 	operation                              *reader // nil if no record can be a truncate
 	headers, rowHeaders                    []shape.Label
+	lastRow                                format.Record // has only a copy of the headers
 	versions                               func() []version
 	snapshotConversions                    func() map[int][]*shape.Column
 
@@ -108,79 +138,98 @@ func (o *Output) NewComparer() (*Comparer, error) {
 	return c, nil
 }
 
-// Rows calls visit for each row of r that has a record, with the row's index. r.Op is [event.Read] or
-// [event.Create]. A row that the connector cannot encode is [Keyless]. e is valid only during the call.
-func (c *Comparer) Rows(ctx context.Context, r *event.Rows, visit func(row int, d Digest, e Expected) error) error {
+// Rows calls visit for each row of r that has a record, with the row's index and its [Verbatim] digest. r.Op is
+// [event.Read] or [event.Create]. A row that the connector cannot encode is [Keyless].
+func (c *Comparer) Rows(ctx context.Context, r *event.Rows, visit func(row int, d Digest) error) error {
 	resetBatch(&c.batch)
 	if _, err := c.plan.Append(&c.batch, r); err != nil {
 		return err
 	}
-	for i := range c.batch.Records {
-		d, e, err := c.digestExpected(ctx, i)
+	for c.row = range c.batch.Records {
+		d, err := c.digestExpected(ctx)
 		if err != nil {
-			return fmt.Errorf("cannot compute the expected record of a row of %s: %w", c.output.Table.ID, err)
+			return c.wrapRowError(err)
 		}
 		if d.Kind == Deleted { // the whole value is a column that is NULL
 			continue
 		}
-		if err := visit(int(c.batch.Records[i].Row), d, e); err != nil {
+		if err := visit(int(c.batch.Records[c.row].Row), d); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// DecodeRow returns the record of the [Live] row that [Comparer.Rows] is visiting, in the memory of a.
+func (c *Comparer) DecodeRow(ctx context.Context, a *Arena) (Expected, error) {
+	if err := c.rowValue.read(ctx, c.batch.Value(c.row), c.splitHeaders(&c.batch.Records[c.row])); err != nil {
+		return Expected{}, c.wrapRowError(err)
+	}
+	return Expected{a.copyCells(c.rowKey.cells), a.copyCells(c.rowValue.cells)}, nil
+}
+
+// Value returns the [Decoded] form of the [Digest.Value] of e.
+func (c *Comparer) Value(e Expected) uint64 { return c.rowValue.hashCells(0, e.value) }
+
+func (c *Comparer) wrapRowError(err error) error {
+	return fmt.Errorf("cannot compute the expected record of a row of %s: %w", c.output.Table.ID, err)
+}
+
+// maxRetained limits the buffers that are reused.
+const maxRetained = 8 << 20
+
 // resetBatch also releases the memory of large rows.
 func resetBatch(b *format.Batch) {
-	const maxRetained = 8 << 20
 	b.Reset()
 	if cap(b.Data) > maxRetained {
 		*b = format.Batch{}
 	}
 }
 
-func (c *Comparer) digestExpected(ctx context.Context, i int) (d Digest, e Expected, err error) {
-	r := &c.batch.Records[i]
+func (c *Comparer) digestExpected(ctx context.Context) (d Digest, err error) {
+	r := &c.batch.Records[c.row]
 	if r.Rejection != 0 {
-		return Digest{Kind: Keyless}, Expected{letter: c.batch.Value(i)}, nil
+		return Digest{Kind: Keyless}, nil
 	}
 	if r.Topic.Name != c.output.Topic {
-		return d, e, errRoutedByValue
+		return d, errRoutedByValue
 	}
 	headers := c.splitHeaders(r)
-	if err := errors.Join(c.rowKey.read(ctx, c.batch.Key(i), headers), c.rowValue.read(ctx, c.batch.Value(i), headers)); err != nil {
-		return d, e, err
+	if err := cmp.Or(c.rowKey.read(ctx, c.batch.Key(c.row), headers), c.rowValue.readAs(ctx, Verbatim, c.batch.Value(c.row), headers)); err != nil {
+		return d, err
 	}
 	if c.rowValue.isNull {
-		return Digest{Kind: Deleted}, e, nil
+		return Digest{Kind: Deleted}, nil
 	}
-	if len(c.rowValue.cells) == 0 {
-		return d, e, errors.New("value.converter omits the columns, so the records cannot be compared with the rows")
+	if len(c.rowValue.cells)+c.rowValue.hashed.Members == 0 {
+		return d, errors.New("value.converter omits the columns, so the records cannot be compared with the rows")
 	}
 	c.rowKey.orderKey()
-	return Digest{Key: c.rowKey.hashKey(), Value: c.rowValue.hashValue()}, Expected{key: c.rowKey.cells, value: c.rowValue.cells}, nil
+	return Digest{Key: c.rowKey.hashKey(), Value: c.rowValue.hashValue()}, nil
 }
 
-// splitHeaders returns the headers of r. It reuses the names of the previous record.
+// splitHeaders returns the headers of r, which are usually those of the previous record.
 func (c *Comparer) splitHeaders(r *format.Record) []shape.Label {
-	n := 0
-	for name, value := range r.AllHeaders {
-		if n == len(c.rowHeaders) {
-			c.rowHeaders = append(c.rowHeaders, shape.Label{})
+	if !bytes.Equal(r.Headers, c.lastRow.Headers) {
+		c.lastRow.Headers, c.rowHeaders = append(c.lastRow.Headers[:0], r.Headers...), c.rowHeaders[:0]
+		for name, value := range c.lastRow.AllHeaders {
+			c.rowHeaders = slices.Grow(c.rowHeaders, 1)[:len(c.rowHeaders)+1]
+			h := &c.rowHeaders[len(c.rowHeaders)-1]
+			if h.Name != string(name) { // otherwise it reuses the previous name
+				h.Name = string(name)
+			}
+			h.Value = value
 		}
-		h := &c.rowHeaders[n]
-		if h.Name != string(name) {
-			h.Name = string(name)
-		}
-		h.Value = value
-		n++
 	}
-	return c.rowHeaders[:n]
+	return c.rowHeaders
 }
 
 // Record returns the digest of a record of the topic. An error is a failure of the schema registry.
-func (c *Comparer) Record(ctx context.Context, r *topic.Record) (Digest, error) {
-	kind, err := c.readRecord(ctx, r)
+func (c *Comparer) Record(ctx context.Context, r *topic.Record, form Form) (Digest, error) {
+	kind, err := c.readRecord(ctx, r, form)
+	if kind != Live && c.topicValue.hashed.Members > 0 { // no row confirms that the bytes are valid
+		kind, err = c.readRecord(ctx, r, Decoded)
+	}
 	if err != nil && !errors.Is(err, decode.ErrUndecodable) {
 		return Digest{}, err
 	}
@@ -193,7 +242,7 @@ func (c *Comparer) Record(ctx context.Context, r *topic.Record) (Digest, error) 
 		}
 	}
 	if kind == Live || kind == Deleted || kind == Unreadable || mayReplace {
-		d.Key, d.Encoding = c.topicKey.hashKey(), xxhash.Sum64(r.Key)
+		d.Key, d.Encoding = c.topicKey.hashKey(), hashEncoding(r.Key)
 	}
 	if kind == Live {
 		d.Value = c.topicValue.hashValue()
@@ -204,7 +253,7 @@ func (c *Comparer) Record(ctx context.Context, r *topic.Record) (Digest, error) 
 	switch {
 	case hidden.Outcome == Equal:
 	case kind == Live:
-		d.Value = ^d.Value // matches no row
+		d.Value ^= valueMask // matches no row
 	default:
 		d.Kind = Revealing
 	}
@@ -213,7 +262,7 @@ func (c *Comparer) Record(ctx context.Context, r *topic.Record) (Digest, error) 
 
 // readRecord decodes r into c.topicKey and c.topicValue. The kind is also valid with an error that
 // wraps [decode.ErrUndecodable].
-func (c *Comparer) readRecord(ctx context.Context, r *topic.Record) (Kind, error) {
+func (c *Comparer) readRecord(ctx context.Context, r *topic.Record, form Form) (Kind, error) {
 	if _, err := c.readKey(ctx, r); err != nil {
 		return Keyless, err
 	}
@@ -221,7 +270,7 @@ func (c *Comparer) readRecord(ctx context.Context, r *topic.Record) (Kind, error
 	if !key.isNull && (key.unmatched != 0 || (o.shared && len(key.selection.markers) > 0 && key.matched == 0)) {
 		return Foreign, nil
 	}
-	err := value.read(ctx, r.Value, c.headers)
+	err := value.readAs(ctx, form, r.Value, c.headers)
 	readable, unattributed := err == nil && r.Unresolved == "", o.shared && value.matched&ownTable == 0
 	switch {
 	case value.unmatched&ownTable != 0:

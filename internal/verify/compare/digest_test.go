@@ -1,6 +1,8 @@
 package compare
 
 import (
+	"fmt"
+	"math"
 	"strings"
 	"testing"
 
@@ -45,7 +47,7 @@ func checkDigests(f *fixture) {
 	want, _ := f.expect(c, 1, "a", nil)
 	for _, op := range []event.Op{event.Read, event.Create, event.Update} {
 		for _, r := range f.write("t", op, 1, "a", nil) {
-			if got := f.digest(c, r); got.Kind != Live || got.Key != want.Key || got.Value != want.Value {
+			if got := f.digest(c, r); got.Kind != Live || got.Key != want.Key || got.Value != want.Value || !f.matches {
 				f.Errorf("%q has digest %v, want %v", r.Value, got, want)
 			}
 		}
@@ -114,8 +116,8 @@ func digestBothSides(f *fixture, count int) func() {
 	ctx := f.Context()
 	return func() {
 		rows.Reader.(*repeatedRow).count = count
-		f.check(c.Rows(ctx, rows, func(int, Digest, Expected) error {
-			_, err := c.Record(ctx, record)
+		f.check(c.Rows(ctx, rows, func(int, Digest) error {
+			_, err := c.Record(ctx, record, Verbatim)
 			return err
 		}))
 	}
@@ -139,5 +141,33 @@ func BenchmarkDigest(b *testing.B) {
 				run()
 			}
 		})
+	}
+}
+
+func TestDigest_VerbatimSurvivesHarmlessDDL(t *testing.T) {
+	for _, converter := range []string{"", withSchemas, avro} {
+		f := newFixture(t, converter, "CREATE TABLE t (id INT PRIMARY KEY, old INT, name VARCHAR(9) NOT NULL, e ENUM('a'))")
+		record := f.write("t", event.Create, 1, 2, "a", nil)[0]
+		for _, change := range []string{"DROP old", "ADD extra INT FIRST", "MODIFY name TEXT", "MODIFY e ENUM('a','b')", "MODIFY id BIGINT"} {
+			f.apply("ALTER TABLE t " + change)
+		}
+		c := f.comparer()
+		f.expect(c, nil, 1, "a", nil)
+		f.digest(c, record)
+		if !f.matches {
+			t.Errorf("%q must be decoded", record.Value)
+		}
+	}
+}
+
+func TestParseInteger_OnlyShortestText(t *testing.T) {
+	for text, want := range map[string]bool{
+		"0": true, "70": true, "9223372036854775807": true,
+		"": false, "07": false, "-7": false, "+7": false, "7.0": false, "9223372036854775808": false, "18446744073709551623": false,
+	} {
+		n, ok := parseInteger([]byte(text))
+		if ok != want || (ok && fmt.Sprint(integerKey(math.MaxUint64, n).Integer()) != text) {
+			t.Errorf("%q: got %d, %t", text, n, ok)
+		}
 	}
 }

@@ -43,6 +43,9 @@ const (
 
 // fixture writes records as a connector does, and serves their schemas.
 type fixture struct {
+	verbatim, decoded uint64 // the value digests of the last row
+	matches           bool   // the last record has that verbatim digest
+
 	testing.TB
 
 	cfg     config.Config
@@ -218,17 +221,32 @@ func (f *fixture) writeRows(r *event.Rows) (records []*topic.Record) {
 
 func (f *fixture) expect(c *Comparer, values ...any) (digest Digest, readings []Expected) {
 	f.Helper()
-	f.check(c.Rows(f.Context(), f.row("t", event.Read, values...), func(_ int, d Digest, e Expected) error {
-		digest, readings = d, append(readings, e.Clone())
-		return nil
+	f.check(c.Rows(f.Context(), f.row("t", event.Read, values...), func(_ int, d Digest) (err error) {
+		var e Expected
+		digest, f.verbatim = d, d.Value
+		if d.Kind == Live {
+			e, err = c.DecodeRow(f.Context(), new(Arena))
+			digest.Value = c.Value(e)
+		}
+		readings, f.decoded = append(readings, e), digest.Value
+		return err
 	}))
 	return digest, readings
 }
 
+// digest returns the decoded digest. It checks the verbatim one against it, and against the last result of expect.
 func (f *fixture) digest(c *Comparer, r *topic.Record) Digest {
 	f.Helper()
-	d, err := c.Record(f.Context(), r)
+	verbatim, err := c.Record(f.Context(), r, Verbatim)
 	f.check(err)
+	d, err := c.Record(f.Context(), r, Decoded)
+	f.check(err)
+	if verbatim.Key != d.Key || verbatim.Encoding != d.Encoding || verbatim.Kind != d.Kind {
+		f.Errorf("%q has the verbatim digest %v, and the decoded one %v", r.Value, verbatim, d)
+	}
+	if f.matches = d.Kind == Live && verbatim.Value == f.verbatim; f.matches && d.Value != f.decoded {
+		f.Errorf("%q equals its row only verbatim", r.Value)
+	}
 	return d
 }
 

@@ -132,14 +132,14 @@ func (c *Comparer) RecordKey(ctx context.Context, r *topic.Record) string {
 // RowKey returns the printable key of an expected record.
 func (c *Comparer) RowKey(e Expected) string { return c.formatKey(e.key) }
 
-// Rejection returns the printable key of a [Keyless] row, and the reason why it cannot be encoded. Both
-// are those of its dead letter, so they reveal no hidden columns.
-func (c *Comparer) Rejection(e Expected) (key, reason string) {
+// Rejection returns the printable key of the [Keyless] row that [Comparer.Rows] is visiting, and the reason
+// why it cannot be encoded. Both are those of its dead letter, so they reveal no hidden columns.
+func (c *Comparer) Rejection() (key, reason string) {
 	var letter struct {
 		Key    map[string]json.RawMessage
 		Reason string
 	}
-	_ = json.Unmarshal(e.letter, &letter) // the encoder has just written it
+	_ = json.Unmarshal(c.batch.Value(c.row), &letter) // the encoder has just written it
 	var parts []string
 	for _, column := range c.output.Table.Columns {
 		if value, ok := letter.Key[column.Name]; ok {

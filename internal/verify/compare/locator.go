@@ -6,8 +6,6 @@ import (
 	"math"
 	"net/http"
 
-	"github.com/cespare/xxhash/v2"
-
 	"cdcd/connector/config"
 	"cdcd/event"
 	"cdcd/internal/verify/decode"
@@ -16,10 +14,10 @@ import (
 )
 
 // Slot is a hash of a key's bytes and its partition. A record replaces only those in its own slot.
-type Slot uint64
+type Slot uint32
 
 // SlotOf returns the slot of a record with a [Digest.Encoding].
-func SlotOf(encoding uint64, partition int32) Slot { return Slot(encoding + uint64(partition)) }
+func SlotOf(encoding uint32, partition int32) Slot { return Slot(encoding + uint32(partition)) }
 
 // Locator computes the slots to which the connector now writes an output's rows. Unlike a [Comparer],
 // it needs the registry's ids of the key schemas. It is not safe for concurrent use.
@@ -59,7 +57,7 @@ func (l *Locator) Rows(r *event.Rows, visit func(row int, s Slot)) error {
 	_, err := l.plan.Append(&l.batch, &rows)
 	for i, record := range l.batch.Records {
 		partition, _ := record.Partition(l.partitions)
-		visit(int(record.Row), SlotOf(xxhash.Sum64(l.batch.Key(i)), int32(partition)))
+		visit(int(record.Row), SlotOf(hashEncoding(l.batch.Key(i)), int32(partition)))
 	}
 	return err
 }

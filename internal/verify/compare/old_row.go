@@ -17,7 +17,7 @@ const maxOldRowBytes = 256 << 10
 // its encoding may have changed, or if a rule or a transform hides or changes it today.
 func (c *Comparer) OldRow(ctx context.Context, r *topic.Record) []event.Value {
 	// In StringConverter's output, a hidden field looks like a part of the preceding one.
-	if kind, err := c.readRecord(ctx, r); kind != Live || err != nil || c.topicValue.decoder.OmitsNulls() {
+	if kind, err := c.readRecord(ctx, r, Decoded); kind != Live || err != nil || c.topicValue.decoder.OmitsNulls() {
 		return nil
 	}
 	// The history does not show every rename, so after any DDL, each field may have held a newly hidden column.

@@ -26,8 +26,9 @@ type reader struct {
 
 	// The result of the last read.
 	cells              []cell
-	matched, unmatched meaning // the meanings of the markers that the record contains
-	isNull             bool    // the record has null in place of the row
+	hashed             decode.Hash // the current fields that have no cell
+	matched, unmatched meaning     // the meanings of the markers that the record contains
+	isNull             bool        // the record has null in place of the row
 }
 
 // slot caches the meaning of a decoded member.
@@ -74,7 +75,17 @@ func newReader(c *decode.Converter, origin decode.Origin, s *selection) *reader 
 		r.markerAt = append(r.markerAt, addPath(&paths, m.path))
 	}
 	r.decoder = c.NewDecoder(origin, s.schema, paths...)
+	r.decoder.Weigh = r.weigh
 	return r
+}
+
+// weigh selects the compared fields of the current records. Only their bytes can equal those of a row.
+func (r *reader) weigh(path int, name string) uint64 {
+	f := r.selection.members[fieldID{path, name}]
+	if f == nil || name == "" || slices.Contains(r.ignored, f) {
+		return 0
+	}
+	return f.hash() | 1
 }
 
 // addPath returns the index of path, which it appends to paths if necessary.
@@ -87,7 +98,17 @@ func addPath(paths *[][]string, path []string) int {
 }
 
 func (r *reader) read(ctx context.Context, data []byte, headers []shape.Label) error {
-	fields, err := r.decoder.Decode(ctx, data, headers)
+	return r.readAs(ctx, Decoded, data, headers)
+}
+
+func (r *reader) readAs(ctx context.Context, form Form, data []byte, headers []shape.Label) (err error) {
+	var fields []decode.Field
+	if form == Verbatim {
+		fields, r.hashed, err = r.decoder.DecodeVerbatim(ctx, data, headers)
+	} else {
+		fields, err = r.decoder.Decode(ctx, data, headers)
+		r.hashed = decode.Hash{}
+	}
 	r.cells, r.matched, r.unmatched, r.isNull = r.cells[:0], 0, 0, data == nil
 	doubtful := false
 	for i := range fields {
@@ -122,7 +143,7 @@ func (r *reader) read(ctx context.Context, data []byte, headers []shape.Label) e
 
 // keepRenamed compares the cells whose columns may have become those that the record lacks.
 func (r *reader) keepRenamed() {
-	current := 0
+	current := r.hashed.Members
 	for i := range r.cells {
 		if r.cells[i].field != nil {
 			current++
@@ -141,9 +162,11 @@ func (r *reader) newSlot(id fieldID) slot {
 	if s.field == nil && r.explainFormer != nil {
 		s.dropped, s.mayBeRenamed = r.explainFormer(id)
 	}
-	s.nameHash = xxhash.Sum64String(id.name) + uint64(id.parent)<<8
+	s.nameHash = id.hash()
 	return s
 }
+
+func (id fieldID) hash() uint64 { return xxhash.Sum64String(id.name) + uint64(id.parent)<<8 }
 
 func (r *reader) readMarker(f *decode.Field) {
 	for i, m := range r.selection.markers {
@@ -178,9 +201,11 @@ func (r *reader) normalize(c *cell) decode.Value {
 
 // hashValue returns a hash of the cells that does not depend on their order. It omits NULL and dropped
 // columns, so that a record remains equal to its row after harmless DDL.
-func (r *reader) hashValue() (sum uint64) {
-	for i := range r.cells {
-		c := &r.cells[i]
+func (r *reader) hashValue() uint64 { return r.hashCells(r.hashed.Sum, r.cells) }
+
+func (r *reader) hashCells(sum uint64, cells []cell) uint64 {
+	for i := range cells {
+		c := &cells[i]
 		if c.dropped || c.isNull() {
 			continue
 		}
@@ -191,12 +216,18 @@ func (r *reader) hashValue() (sum uint64) {
 		high, low := bits.Mul64(xxhash.Sum64(v.Bytes), (c.nameHash+uint64(v.Kind)<<1)|1)
 		sum += high ^ low
 	}
-	return sum
+	return sum & valueMask
 }
 
 // hashKey returns a hash of the cells' names and values. It omits their types, so that it survives
 // a change from INT to VARCHAR.
-func (r *reader) hashKey() (hash [16]byte) {
+func (r *reader) hashKey() (hash Key) {
+	if len(r.cells) == 1 {
+		c := &r.cells[0]
+		if n, ok := parseInteger(r.normalize(c).Bytes); ok {
+			return integerKey(c.nameHash, n)
+		}
+	}
 	b := r.buf[:0]
 	b = append(b, 0) // only the first half of the hash includes this byte
 	for i := range r.cells {
@@ -223,14 +254,6 @@ func findCell(cells []cell, id fieldID) *cell {
 	return nil
 }
 
-func cloneCells(cells []cell) []cell {
-	cells = slices.Clone(cells)
-	for i := range cells {
-		cells[i].value = cells[i].value.Clone()
-	}
-	return cells
-}
-
 // hasKnownField reports whether the last record has anything in common with the current ones.
 func (r *reader) hasKnownField() bool {
 	for i := range r.cells {
@@ -239,5 +262,5 @@ func (r *reader) hasKnownField() bool {
 		}
 	}
 	// The members are not known if the whole value is one column, such as a POINT.
-	return len(r.cells) > 0 && r.selection.fields[0].name == ""
+	return r.hashed.Members > 0 || (len(r.cells) > 0 && r.selection.fields[0].name == "")
 }

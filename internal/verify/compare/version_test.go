@@ -64,7 +64,7 @@ func TestDigestVersion_ChangesWithDigests(t *testing.T) {
 			digests := []Digest{row}
 			for _, op := range []event.Op{event.Create, event.Delete} {
 				for _, r := range f.write("t", op, values...) {
-					digests = append(digests, f.digest(c, r))
+					digests = append(digests, f.digest(c, r), Digest{Value: f.verbatim})
 				}
 			}
 			if row.Kind != Live {

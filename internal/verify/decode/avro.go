@@ -20,13 +20,23 @@ func (d *Decoder) readAvro(t *dataType, sel *selection) Value {
 		return d.newFloatBits(t.kind, d.readLittleEndian(fixedSize(t.kind)))
 	case shape.Struct:
 		start := d.beginNested()
+		var spare step
 		for i := 0; i < len(t.members) && !d.done(); i++ {
-			d.readAvroMember(sel, t.members[i])
+			s := sel.findStep(t, i)
+			if s == nil {
+				s = &spare
+				d.planStep(s, sel, t, i, t.members[i], nil)
+			}
+			d.readAvroMember(sel, s)
 		}
 		return d.endStruct(sel, start)
 	case shape.Map:
 		start := d.beginNested()
-		d.readBlocks(func() { d.readAvroMember(sel, d.findMember(t, 0, d.take(d.readVarint()))) })
+		d.readBlocks(func() {
+			s := step{member: d.findMember(t, 0, d.take(d.readVarint()))}
+			s.child, s.needed = sel.member(s.name)
+			d.readAvroMember(sel, &s)
+		})
 		return d.endStruct(sel, start)
 	case shape.Array:
 		start := d.beginNested()
@@ -36,11 +46,19 @@ func (d *Decoder) readAvro(t *dataType, sel *selection) Value {
 	return Value{}
 }
 
-func (d *Decoder) readAvroMember(sel *selection, m member) {
-	if child, needed := sel.member(m.name); needed {
-		d.addMember(sel, child, m, d.readAvro(m.dataType, child))
-	} else {
-		d.skipAvro(m.dataType)
+func (d *Decoder) readAvroMember(sel *selection, s *step) {
+	switch t := d.readBranch(s.dataType); {
+	case !s.needed:
+		d.skipAvro(t)
+	case d.verbatim && s.weight != 0 && t.kind != shape.Struct && t.kind != shape.Map && t.kind != shape.Array:
+		data := d.data
+		d.skipAvro(t)
+		d.hash.Members++
+		if t.kind != 0 { // the value is not null
+			d.addHashed(s, t, data[:len(data)-len(d.data)])
+		}
+	default:
+		d.addMember(sel, s.child, s.member, d.readAvro(t, s.child))
 	}
 }
 
@@ -95,6 +113,11 @@ func (d *Decoder) readBlocks(readItem func()) {
 
 // readVarint reads a zigzag varint.
 func (d *Decoder) readVarint() int64 {
+	if len(d.data) > 0 && d.data[0] < 0x80 { // most are lengths and the indexes of unions
+		b := int64(d.data[0])
+		d.data = d.data[1:]
+		return b>>1 ^ -(b & 1)
+	}
 	n, size := binary.Varint(d.data)
 	if size <= 0 {
 		d.fail("a varint is truncated or too long")

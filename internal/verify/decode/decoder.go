@@ -32,6 +32,10 @@ type Field struct {
 
 // Decoder decodes keys or values. It is not safe for concurrent use.
 type Decoder struct {
+	// Weigh, unless nil, returns a hash of the name of each member that DecodeVerbatim may hash, and 0 for
+	// the others. Its results must not change.
+	Weigh func(path int, name string) uint64
+
 	converter *Converter
 	source    schemaSource
 	printer   shape.Printer
@@ -43,15 +47,19 @@ type Decoder struct {
 	paths     int        // the number of distinct paths
 
 	byID       cache[SchemaID, *dataType] // nil for an invalid schema
-	names      cache[string, string]      // member names that are in no schema
-	lastSchema []byte                     // JsonConverter's latest schema
-	lastType   *dataType                  // the type of lastSchema
+	lastID     SchemaID
+	lastByID   *dataType             // the type of lastID
+	names      cache[string, string] // member names that are in no schema
+	lastSchema []byte                // JsonConverter's latest schema
+	lastType   *dataType             // the type of lastSchema
 
 	// The state of a Decode call.
 	data      []byte // the unread input
 	headers   []shape.Label
 	buf       []byte // values that are not part of the input
 	fields    []Field
+	verbatim  bool
+	hash      Hash
 	glue      glueframe.Parser
 	wire      []wireField
 	remaining int // the number of paths that are not yet read
@@ -99,6 +107,19 @@ func (c *Converter) printerFor(s *shape.Schema) shape.Printer {
 //
 // An error that does not wrap [ErrUndecodable] is a failure of the schema registry.
 func (d *Decoder) Decode(ctx context.Context, data []byte, headers []shape.Label) ([]Field, error) {
+	d.verbatim = false
+	return d.decode(ctx, data, headers)
+}
+
+// DecodeVerbatim is like Decode, but hashes the bytes of the members that Weigh selects, instead of validating
+// and returning them. It does so only for the scalars of JSON and Avro.
+func (d *Decoder) DecodeVerbatim(ctx context.Context, data []byte, headers []shape.Label) ([]Field, Hash, error) {
+	d.verbatim, d.hash = true, Hash{}
+	fields, err := d.decode(ctx, data, headers)
+	return fields, d.hash, err
+}
+
+func (d *Decoder) decode(ctx context.Context, data []byte, headers []shape.Label) ([]Field, error) {
 	if data == nil {
 		return nil, nil
 	}
@@ -185,6 +206,9 @@ func (d *Decoder) readNumericID() int64 {
 
 // resolveID returns the type with the given schema id. After an error it returns an unknown type.
 func (d *Decoder) resolveID(ctx context.Context, printer shape.Printer, id SchemaID) *dataType {
+	if d.lastByID != nil && id == d.lastID {
+		return d.lastByID
+	}
 	t, known := d.byID.entries[id]
 	if !known && d.err == nil {
 		var texts []string
@@ -199,6 +223,7 @@ func (d *Decoder) resolveID(ctx context.Context, printer shape.Printer, id Schem
 		d.fail(fmt.Sprintf("schema %s is invalid or unsupported for this converter", id))
 		return &d.unknown
 	}
+	d.lastID, d.lastByID = id, t
 	return t
 }
 

@@ -3,10 +3,13 @@ package decode
 import (
 	"encoding/json"
 	"errors"
+	"maps"
 	"reflect"
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"github.com/cespare/xxhash/v2"
 
 	"cdcd/internal/test/env/fuzztest"
 )
@@ -80,4 +83,66 @@ func FuzzJSON(f *testing.F) {
 			t.Fatalf("got %s", text)
 		}
 	}, `{"b":[1,-0.50,1.2E+3,true,null],"a":{"]":"\\"}}`, `"a long string \" with \ud83d\ude00 and \u00e9\n"`)
+}
+
+// FuzzVerbatim checks that records with equal hashes have equal values, and that the steps of an earlier
+// record do not affect the hash.
+func FuzzVerbatim(f *testing.F) {
+	row := update(scalars()...)
+	originals := map[*Converter][]byte{}
+	var seeds []string
+	for _, converter := range []string{schemaless, confluentAvro} {
+		c := openOffline(f, converter)
+		originals[c] = encode(f, c.printer, row.schema, row.value).data
+		seeds = append(seeds, string(originals[c]))
+	}
+	fuzztest.Run(f, func(t *testing.T, input string) {
+		t.Helper()
+		for c, original := range originals {
+			newDecoder := func() *Decoder {
+				d := c.NewDecoder(Expected, row.schema, paths("after")...)
+				d.Weigh = func(_ int, name string) uint64 { return xxhash.Sum64String(name) | 1 }
+				return d
+			}
+			used := newDecoder()
+			_, want, _ := used.DecodeVerbatim(t.Context(), original, nil)
+			_, got, err := used.DecodeVerbatim(t.Context(), []byte(input), nil)
+			if _, fresh, freshErr := newDecoder().DecodeVerbatim(t.Context(), []byte(input), nil); (err == nil) != (freshErr == nil) || (err == nil && got != fresh) {
+				t.Fatalf("got %v and %v after another record, and otherwise %v and %v", got, err, fresh, freshErr)
+			}
+			if want.Members == 0 || (err == nil && got.Sum == want.Sum && !maps.Equal(listScalars(t, used, []byte(input)), listScalars(t, used, original))) {
+				t.Fatalf("the hash %v is that of other values", got)
+			}
+		}
+	}, seeds...)
+}
+
+func listScalars(t *testing.T, d *Decoder, data []byte) map[string]string {
+	t.Helper()
+	fields, _ := d.Decode(t.Context(), data, nil)
+	values := map[string]string{}
+	for _, f := range fields {
+		if f.Value.Kind != Null && f.Value.Kind != Composite {
+			values[f.Name] = f.Value.String()
+		}
+	}
+	return values
+}
+
+func TestFindStringEnd_AllEscapes(t *testing.T) {
+	for n := range 1 << 17 { // every sequence of quotes and backslashes, in a word and across its end
+		data := []byte("aaaaaaaaaaaaaaaaaaaa")[:12+n%2*8]
+		for i, digits := 2, n/2; digits > 0 && i < len(data); i, digits = i+1, digits/3 {
+			data[i] = `a\"`[digits%3]
+		}
+		want := 0
+		for ; want < len(data) && data[want] != '"'; want++ {
+			if data[want] == '\\' {
+				want++
+			}
+		}
+		if got := findStringEnd(data, 0); min(got, len(data)) != min(want, len(data)) {
+			t.Fatalf("%s: got %d, want %d", data, got, want)
+		}
+	}
 }

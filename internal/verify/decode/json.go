@@ -104,18 +104,52 @@ func (d *Decoder) readJSON(t *dataType, sel *selection) Value {
 func (d *Decoder) readObject(t *dataType, sel *selection) Value {
 	d.data = d.data[1:]
 	start := d.beginNested()
-	for i := 0; d.nextElement(i, '}'); i++ {
-		m := d.findMember(t, i, d.readName())
-		switch child, needed := sel.member(m.name); {
-		case !needed:
+	var spare step
+	for i := d.hashJSONMembers(sel, t, 0); d.nextElement(i, '}'); i = d.hashJSONMembers(sel, t, i+1) {
+		switch s := d.readJSONStep(&spare, sel, t, i); {
+		case !s.needed:
 			d.skipJSON()
-		case child != nil && child.path == dataPath:
-			d.addMember(sel, child, m, Value{Bytes, d.skipJSON()})
+		case d.verbatim && s.weight != 0 && d.peek() != '{' && d.peek() != '[':
+			d.hashJSON(s, d.skipJSON())
+		case s.child != nil && s.child.path == dataPath:
+			d.addMember(sel, s.child, s.member, Value{Bytes, d.skipJSON()})
 		default:
-			d.addMember(sel, child, m, d.readJSON(m.dataType, child))
+			d.addMember(sel, s.child, s.member, d.readJSON(s.dataType, s.child))
 		}
 	}
 	return d.endStruct(sel, start)
+}
+
+// hashJSONMembers is a shortcut for readObject. From member i, it hashes the scalars whose steps are known, and
+// returns the index of the next member.
+func (d *Decoder) hashJSONMembers(sel *selection, t *dataType, i int) int {
+	for ; d.verbatim && !d.done(); i++ {
+		s, data := sel.findStep(t, i), d.data
+		start := min(i, 1) // skips the comma
+		if s == nil || s.weight == 0 || len(data) <= start+len(s.label) || (i > 0 && data[0] != ',') || !bytes.HasPrefix(data[start:], s.label) {
+			break
+		}
+		data = data[start+len(s.label):]
+		end := 0
+		if data[0] == '"' {
+			end = findStringEnd(data, 1) + 1
+		} else if data[0] != '{' && data[0] != '[' {
+			end = findLiteralEnd(data)
+		}
+		if end == 0 || end > len(data) {
+			break
+		}
+		d.data = data[end:]
+		d.hashJSON(s, data[:end])
+	}
+	return i
+}
+
+func (d *Decoder) hashJSON(s *step, text []byte) {
+	d.hash.Members++
+	if string(text) != "null" {
+		d.addHashed(s, s.dataType, text)
+	}
 }
 
 // convertString converts the JSON strings that represent bytes, decimals, NaN and infinities.

@@ -56,31 +56,57 @@ func (d *Decoder) readName() []byte {
 // readLiteral reads a number, true, false or null, without validating it.
 func (d *Decoder) readLiteral() []byte {
 	d.peek()
-	data := d.data
+	return d.take(int64(findLiteralEnd(d.data)))
+}
+
+func findLiteralEnd(data []byte) int {
 	for i, c := range data {
 		if c <= ' ' || c == ',' || c == '}' || c == ']' {
-			d.data = data[i:]
-			return data[:i]
+			return i
 		}
 	}
-	return d.takeRest()
+	return len(data)
 }
 
 // findSpecial returns the index of the first quote or backslash from i. Without one, the result is
 // at least len(data). It tests eight bytes at a time.
 func findSpecial(data []byte, i int) int {
-	const ones = 0x0101010101010101
 	for ; i+8 <= len(data); i += 8 {
 		word := binary.LittleEndian.Uint64(data[i:])
-		quotes, backslashes := word^'"'*ones, word^'\\'*ones
-		if zeros := ((quotes-ones)&^quotes | (backslashes-ones)&^backslashes) & (0x80 * ones); zeros != 0 {
-			return i + bits.TrailingZeros64(zeros)/8
+		if found := matchBytes(word, '"') | matchBytes(word, '\\'); found != 0 {
+			return i + bits.TrailingZeros64(found)/8
 		}
 	}
 	for i < len(data) && data[i] != '"' && data[i] != '\\' {
 		i++
 	}
 	return i
+}
+
+// findStringEnd returns the index of the first quote from i that is not escaped. Without one, the result is at
+// least len(data). A JSON document in a string has many escapes, so it skips eight bytes with all of theirs.
+func findStringEnd(data []byte, i int) int {
+	for i+8 <= len(data) {
+		word := binary.LittleEndian.Uint64(data[i:])
+		quotes, backslashes := matchBytes(word, '"'), matchBytes(word, '\\')
+		if escaped := backslashes << 8; backslashes&escaped != 0 {
+			break
+		} else if quotes &^= escaped; quotes != 0 {
+			return i + bits.TrailingZeros64(quotes)/8
+		}
+		i += 8 + int(backslashes>>63)
+	}
+	for i = findSpecial(data, i); i < len(data) && data[i] == '\\'; {
+		i = findSpecial(data, i+2)
+	}
+	return i
+}
+
+// matchBytes sets the highest bit of each byte of word that equals c, and clears the others.
+func matchBytes(word uint64, c byte) uint64 {
+	const ones, low = 0x0101010101010101, 0x7f7f7f7f7f7f7f7f
+	word ^= uint64(c) * ones
+	return ^(word&low + low | word | low)
 }
 
 // readString reads a string, and copies it only if it contains escapes.
@@ -148,9 +174,7 @@ func (d *Decoder) skipJSON() []byte {
 	for data, i, depth := d.data, 0, 0; i < len(data); i++ {
 		switch data[i] {
 		case '"':
-			for i = findSpecial(data, i+1); i < len(data) && data[i] == '\\'; {
-				i = findSpecial(data, i+2)
-			}
+			i = findStringEnd(data, i+1)
 		case '{', '[':
 			depth++
 		case '}', ']':

@@ -22,6 +22,7 @@ const maxDepth = 1000
 type selection struct {
 	path     int // the index of the path that ends here
 	children map[string]*selection
+	steps    []step
 }
 
 func newSelection() *selection { return &selection{path: noPath, children: map[string]*selection{}} }

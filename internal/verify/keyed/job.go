@@ -108,7 +108,7 @@ func (q *Queue) attempt(ctx context.Context, j *job, confirmed *bool) error {
 	j.Changes = nil
 	// The new keys precede the old ones, so that a row which cannot be written keeps its old record.
 	for _, deleted := range []bool{false, true} {
-		for batch := range slices.Chunk(j.keys.list(deleted), repair.MaxKeys) {
+		for batch := range slices.Chunk(j.keys.list(deleted), repair.BatchKeys) {
 			if err := q.send(ctx, j, plan, batch); err != nil {
 				return err
 			}

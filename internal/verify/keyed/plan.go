@@ -122,9 +122,14 @@ func (p *plan) describe(ctx context.Context, row []event.Value) (im image, err e
 		return im, nil
 	}
 	r := &event.Rows{Table: p.table, Op: event.Read, Output: p.output.Name, Reader: &oneRow{row}}
-	err = p.comparer.Rows(ctx, r, func(_ int, d compare.Digest, _ compare.Expected) error {
+	err = p.comparer.Rows(ctx, r, func(_ int, d compare.Digest) error {
 		im.digest, im.published = d, true
-		return nil
+		if d.Kind != compare.Live {
+			return nil
+		}
+		e, err := p.comparer.DecodeRow(ctx, new(compare.Arena))
+		im.digest.Value = p.comparer.Value(e)
+		return err
 	})
 	return im, err
 }

@@ -17,6 +17,11 @@ func IsInvalidDates(v event.Value) bool { return v.Kind == event.Date && v.Num =
 // CanShareRequest reports whether two keys have [InvalidDates] in the same columns, as their last tuples show.
 // A request treats all invalid dates of such a column as equal, so another key would select too many rows.
 func (k Key) CanShareRequest(other Key) bool {
-	last := func(k Key) []event.Value { return slices.Concat(k.Tuples[max(len(k.Tuples)-1, 0):]...) }
+	last := func(k Key) []event.Value {
+		if len(k.Tuples) == 0 {
+			return nil
+		}
+		return k.Tuples[len(k.Tuples)-1]
+	}
 	return slices.EqualFunc(last(k), last(other), func(a, b event.Value) bool { return IsInvalidDates(a) == IsInvalidDates(b) })
 }

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"encoding/base64"
 	"errors"
 	"fmt"
 
@@ -10,8 +11,10 @@ import (
 
 // The limits of one [Request].
 const (
-	MaxKeys  = 1000
+	MaxKeys  = 8 * BatchKeys
 	MaxBytes = 2 << 20 // as JSON
+	// BatchKeys is the size of an ordinary request, and the limit of a connector below [Protocol] 5.
+	BatchKeys = 1000
 )
 
 // ErrRejected means that a request wrote nothing, and that a retry would fail too.
@@ -51,6 +54,29 @@ type Key struct {
 	KeepsRecord bool `json:"keepsRecord,omitempty"`
 	// FollowsBefore replaces Record. Before is then a complete row, and the delete gets its key and partition.
 	FollowsBefore bool `json:"-"`
+}
+
+// MaxSize returns an upper bound of the length of k in JSON.
+func (k *Key) MaxSize() int {
+	const (
+		keyText    = len(`{"tuples":[],"before":[],"keepsRecord":true},`)
+		recordText = len(`,"record":{"key":null,"partition":2147483647}`)
+		valueText  = len(`[{"Kind":255,"Num":18446744073709551615,"Bytes":null}],`)
+	)
+	size := keyText
+	add := func(values []event.Value) {
+		for i := range values {
+			size += valueText + base64.StdEncoding.EncodedLen(len(values[i].Bytes))
+		}
+	}
+	add(k.Before)
+	for _, tuple := range k.Tuples {
+		add(tuple)
+	}
+	if k.Record != nil {
+		size += recordText + base64.StdEncoding.EncodedLen(len(k.Record.Key))
+	}
+	return size
 }
 
 // Record identifies a key in the topic.

@@ -34,9 +34,9 @@ func guessValues(c *schema.Column, s *shape.Schema, v *shape.Value) *guesses {
 		if c.Unsigned || c.Zerofill {
 			kind = event.Uint
 		}
-		g.addWithNeighbors(kind, lowBits(unscaledNumber(s, v, 0)), 1)
+		g.addWithNeighbors(kind, integerBits(s, v), 1)
 	case schema.TypeYear:
-		g.addNumbers(event.Year, lowBits(unscaledNumber(s, v, 0)), 0)
+		g.addNumbers(event.Year, integerBits(s, v), 0)
 	case schema.TypeBit:
 		reversed := slices.Clone(v.Bytes)
 		slices.Reverse(reversed)
@@ -162,6 +162,14 @@ func unscaledNumber(s *shape.Schema, v *shape.Value, scale int) *big.Int {
 		n.SetString(strings.Replace(r.FloatString(scale), ".", "", 1), 10)
 	}
 	return n
+}
+
+// integerBits returns the last 64 bits of v, rounded, or 0 if v is not a number.
+func integerBits(s *shape.Schema, v *shape.Value) uint64 {
+	if shape.Int8 <= v.Kind && v.Kind <= shape.Int64 {
+		return uint64(v.Int64())
+	}
+	return lowBits(unscaledNumber(s, v, 0))
 }
 
 // lowBits returns the last 64 bits of n in two's complement.

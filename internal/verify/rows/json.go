@@ -19,15 +19,22 @@ func AppendCanonicalJSON(dst, text []byte) []byte {
 		switch c := text[0]; {
 		case c == ' ':
 		case c == '"':
+			plain := true // times and opaque values contain a colon
 			for ; n < len(text) && text[n] != '"'; n++ {
 				if text[n] == '\\' {
-					n++
+					n, plain = n+1, false
+				} else if text[n] == ':' {
+					plain = false
 				}
 			}
-			if n >= len(text) {
+			switch {
+			case n >= len(text):
 				return append(dst, text...)
+			case plain:
+				dst = append(dst, text[:n+1]...)
+			default:
+				dst = append(appendJSONString(append(dst, '"'), text[1:n]), '"')
 			}
-			dst = append(appendJSONString(append(dst, '"'), text[1:n]), '"')
 			n++
 		case isDigit(c):
 			for n < len(text) && (isDigit(text[n]) || text[n] == '.' || text[n] == 'e' || text[n] == '-') {
@@ -48,7 +55,7 @@ func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 // outside [0.001, 1e7).
 func appendJSONNumber(dst, text []byte) []byte {
 	exponent := bytes.IndexByte(text, 'e') >= 0
-	if !exponent && bytes.IndexByte(text, '.') < 0 {
+	if !exponent && bytes.IndexByte(text, '.') < len("1000000") && !bytes.HasPrefix(text, []byte("0.00")) { // an integer, or within that range
 		return append(dst, text...)
 	}
 	f, err := strconv.ParseFloat(string(text), 64)

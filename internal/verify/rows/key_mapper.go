@@ -36,6 +36,7 @@ type KeyMapper struct {
 	def    *schema.Table
 	fields []KeyField
 	row    []event.Value
+	arena  shape.Arena
 }
 
 // NewKeyMapper returns an error with the reason if no key with these fields can be mapped.
@@ -153,6 +154,9 @@ func printsAs(c *schema.Column, member, label string) bool {
 }
 
 func (m *KeyMapper) isSelectable(column int, v event.Value) bool {
+	if v.Kind == event.Int || v.Kind == event.Uint { // NewKeyMapper has checked the column
+		return true
+	}
 	_, err := snapshot.NewKeySet(m.def, []int{column}, [][]event.Value{{v}})
 	return err == nil
 }
@@ -161,7 +165,8 @@ func (m *KeyMapper) isSelectable(column int, v event.Value) bool {
 func (m *KeyMapper) produces(f *KeyField, v event.Value, published *shape.Value) bool {
 	m.row[f.Column] = v
 	return slices.ContainsFunc(f.Sources, func(source *shape.Column) bool {
-		got, err := source.Value(m.row, new(shape.Arena))
+		m.arena = shape.Arena{}
+		got, err := source.Value(m.row, &m.arena)
 		return err == nil && (got.Equal(published) || f.Schema.Or(&got).Equal(published))
 	})
 }

@@ -16,8 +16,7 @@ const (
 
 // checkpoint is stored as encrypted JSON.
 type checkpoint struct {
-	Runs  []run
-	Count int64
+	Parts [partCount]part
 	State json.RawMessage
 }
 
@@ -26,32 +25,34 @@ type checkpoint struct {
 // returns true. Otherwise the sorter is empty. The identity is not stored, and the files are
 // unreadable without it.
 func Open(path, identity string, limit int, state any) (*Sorter, bool, error) {
-	s := &Sorter{dir: filepath.Dir(path), path: path, aead: newCipher(identity), limit: limit}
-	if c, ok := s.loadCheckpoint(); ok && json.Unmarshal(c.State, state) == nil {
-		s.runs, s.count = c.Runs, c.Count
+	s := newSorter(filepath.Dir(path), path, identity, limit)
+	if saved, ok := s.loadCheckpoint(); ok && json.Unmarshal(saved, state) == nil {
 		return s, true, nil
 	}
 	return s, false, s.Reset()
 }
 
-func (s *Sorter) loadCheckpoint() (c checkpoint, ok bool) {
+// loadCheckpoint opens and checks the parts, and returns the caller's state.
+func (s *Sorter) loadCheckpoint() (state []byte, ok bool) {
 	data, err := os.ReadFile(s.path + checkpointSuffix)
 	if err == nil {
 		data, err = s.unseal(data)
 	}
+	c := checkpoint{Parts: s.parts}
 	if err != nil || json.Unmarshal(data, &c) != nil {
-		return c, false
+		return nil, false
 	}
-	var block []byte
-	for _, r := range c.Runs {
-		for err = s.openFile(); err == nil && r.Size > 0; {
-			block, err = s.readBlock(&r, block)
-		}
-		if err != nil {
-			return c, false
+	s.parts = c.Parts
+	for i := range s.parts {
+		p := &s.parts[i]
+		s.removeFile(&part{Alternate: !p.Alternate, index: i}) // from an interrupted compaction
+		for offset := int64(0); err == nil && offset < p.size(); {
+			if err = s.openFile(p); err == nil {
+				_, err = s.readBlock(p.file, &offset, p.size())
+			}
 		}
 	}
-	return c, true
+	return c.State, err == nil
 }
 
 // Checkpoint saves the entries and the JSON form of state. If it fails, the previous checkpoint
@@ -60,7 +61,7 @@ func (s *Sorter) Checkpoint(state any) (err error) {
 	if err := s.flush(); err != nil {
 		return err
 	}
-	c := checkpoint{Runs: s.runs, Count: s.count}
+	c := checkpoint{Parts: s.parts}
 	if c.State, err = json.Marshal(state); err != nil {
 		return err
 	}
@@ -80,8 +81,12 @@ func (s *Sorter) Checkpoint(state any) (err error) {
 // Reset deletes the entries and the files of a sorter from Open.
 func (s *Sorter) Reset() error {
 	s.Close()
-	for _, suffix := range []string{checkpointSuffix, partialSuffix, runsSuffix} {
-		if err := os.Remove(s.path + suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	names := []string{s.path + checkpointSuffix, s.path + partialSuffix}
+	for i := range s.parts {
+		names = append(names, s.fileName(&part{index: i}), s.fileName(&part{Alternate: true, index: i}))
+	}
+	for _, name := range names {
+		if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return s.writeError(err)
 		}
 	}

@@ -12,40 +12,56 @@ const maxSources = 256
 // Merge calls visit for the entries of all sorters, in the order of bytes.Compare. An entry is
 // valid only during the call. The sorters keep their entries, and visit must not add to them.
 func Merge(ctx context.Context, visit func(entry []byte) error, sorters ...*Sorter) error {
-	var sources []source
-	for _, s := range sorters {
-		if len(s.runs) > 0 {
+	buffered := make([][partCount][]item, len(sorters))
+	for i, s := range sorters {
+		if s.countSpilled() > 0 {
 			// The caller usually fills another sorter, which needs the memory.
 			if err := s.flush(); err != nil {
 				return err
 			}
 			s.data, s.index = nil, nil
 		}
-		sources = append(sources, s.sortBuffer())
-		for _, r := range s.runs {
-			sources = append(sources, s.readRun(r))
+		buffered[i] = s.sortBuffer()
+	}
+	visitAll := func(next source) error {
+		for {
+			entry, ok, err := next()
+			if !ok {
+				return err
+			}
+			if err := visit(entry); err != nil {
+				return err
+			}
 		}
 	}
-	merged := New(sorters[0].dir, 0)
-	merged.Share = sorters[0].Share
+	for p := range partCount {
+		var sources []source
+		for i, s := range sorters {
+			sources = append(append(sources, s.readItems(buffered[i][p])), s.readRuns(&s.parts[p])...)
+		}
+		if err := sorters[0].mergeAll(ctx, sources, visitAll); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// mergeAll passes the merged sources to read. If there are too many, it first merges some into a temporary file.
+func (s *Sorter) mergeAll(ctx context.Context, sources []source, read func(source) error) error {
+	if len(sources) <= maxSources {
+		return read(mergeSources(ctx, sources))
+	}
+	merged := New(s.dir, 0)
+	merged.Share = s.Share
 	defer merged.Close()
-	for len(sources) > maxSources {
-		n := min(maxSources, len(sources)-maxSources+1)
-		if err := merged.appendRun(mergeSources(ctx, sources[:n])); err != nil {
+	for p := &merged.parts[0]; len(sources) > maxSources; {
+		n, start := min(maxSources, len(sources)-maxSources+1), p.size()
+		if err := merged.appendRun(p, mergeSources(ctx, sources[:n])); err != nil {
 			return err
 		}
-		sources = append(slices.Delete(sources, 0, n), merged.readRun(merged.runs[len(merged.runs)-1]))
+		sources = append(slices.Delete(sources, 0, n), merged.readRun(p.file, start, p.size()))
 	}
-	next := mergeSources(ctx, sources)
-	for {
-		entry, ok, err := next()
-		if !ok {
-			return err
-		}
-		if err := visit(entry); err != nil {
-			return err
-		}
-	}
+	return read(mergeSources(ctx, sources))
 }
 
 // cursor is a source with its current entry.

@@ -14,12 +14,13 @@ const (
 	MinFreeBytes = 256e6
 	// checkBytes is the amount that the sorters of a share may write between two checks.
 	checkBytes = 512 << 10
-	// entryBytes is the typical size of a row or a record in a file.
-	entryBytes = 50
 )
 
-// EstimateBytes returns the size of the files for the comparison of a table with a topic.
-func EstimateBytes(rows, records int64) int64 { return entryBytes * (rows + records) }
+// The typical size of a comparison's files for each key.
+const (
+	IntegerKeyBytes = 30
+	OtherKeyBytes   = 60
+)
 
 // Megabytes rounds a size up.
 func Megabytes(bytes int64) int64 { return (bytes + 1e6 - 1) / 1e6 }
@@ -86,9 +87,6 @@ func (s *Share) Close() {
 	defer s.quota.mu.Unlock()
 	delete(s.quota.shares, s)
 }
-
-// IsSmall reports whether a claim would hardly restrict other jobs, so that a rough estimate suffices.
-func (s *Share) IsSmall(bytes int64) bool { return bytes <= s.quota.MaxBytes/100 }
 
 // Claim keeps other jobs from using the estimated bytes, or returns a [SpaceError]. If the job has overflowed
 // before, it claims the size that it had reached, unless the estimate has halved since.

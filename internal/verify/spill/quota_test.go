@@ -1,6 +1,7 @@
 package spill
 
 import (
+	"crypto/rand"
 	"errors"
 	"os"
 	"path/filepath"
@@ -20,7 +21,9 @@ func openShare(t *testing.T, q *Quota, name, version string) *Share {
 func fillSorter(s *Sorter, share *Share, megabytes int) (err error) {
 	s.Share = share
 	for i := 0; i < 1000*megabytes && err == nil; i++ {
-		err = s.Add(make([]byte, 1000))
+		entry := make([]byte, 1000)
+		_, _ = rand.Read(entry) // so that it does not compress
+		err = s.Add(entry)
 	}
 	return err
 }

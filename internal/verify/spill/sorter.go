@@ -8,6 +8,8 @@ import (
 	"encoding/binary"
 	"os"
 	"slices"
+	"sort"
+	"strconv"
 
 	"cdcd/internal/problem"
 )
@@ -15,17 +17,23 @@ import (
 // Sorter collects entries. It is not safe for concurrent use.
 type Sorter struct {
 	Share *Share // may be nil
+	// Supersedes, unless nil, reports whether an entry makes the one that directly precedes it unnecessary.
+	// The sorter may then drop that one.
+	Supersedes func(entry, previous []byte) bool
 
 	unnamed int64 // the bytes that Share counts for a temporary sorter
 	dir     string
 	path    string // empty for a temporary sorter
 	aead    cipher.AEAD
 	limit   int
-	file    *os.File // nil until the first run
-	runs    []run
-	count   int64
 	data    []byte
 	index   []item
+
+	parts     [partCount]part
+	sampled   int64   // the entries of the first part after its last compaction
+	oversized []*part // the parts that await a compaction
+	codec     blockCodec
+	sealed    []byte
 }
 
 // item locates a buffered entry. The prefix decides most comparisons without a cache miss.
@@ -36,14 +44,29 @@ type item struct {
 
 const itemSize = 16
 
-// New returns a temporary sorter that buffers limit bytes. Its file in dir has no name, so a
+// New returns a temporary sorter that buffers limit bytes. Its files in dir have no name, so a
 // killed process leaves nothing behind.
 func New(dir string, limit int) *Sorter {
-	return &Sorter{dir: dir, aead: newCipher(rand.Text()), limit: limit}
+	return newSorter(dir, "", rand.Text(), limit)
+}
+
+func newSorter(dir, path, secret string, limit int) *Sorter {
+	s := &Sorter{dir: dir, path: path, aead: newCipher(secret), limit: limit}
+	for i := range s.parts {
+		s.parts[i].index = i
+	}
+	return s
 }
 
 // Len returns the number of entries.
-func (s *Sorter) Len() int64 { return s.count }
+func (s *Sorter) Len() int64 { return s.countSpilled() + int64(len(s.index)) }
+
+func (s *Sorter) countSpilled() (n int64) {
+	for i := range s.parts {
+		n += s.parts[i].Count
+	}
+	return n
+}
 
 // Add copies an entry into the sorter.
 func (s *Sorter) Add(entry []byte) error {
@@ -55,35 +78,48 @@ func (s *Sorter) Add(entry []byte) error {
 	start := len(s.data)
 	s.data = append(s.data, entry...)
 	s.index = append(s.index, item{prefixOf(entry), uint32(start), uint32(len(s.data))})
-	s.count++
 	return nil
 }
 
-// Close releases the buffer and the file. Entries after the last checkpoint are lost.
+// Close releases the buffer and the files. Entries after the last checkpoint are lost.
 func (s *Sorter) Close() {
-	if s.file != nil {
-		_ = s.file.Close() // Open detects a failed write.
+	for i, p := range s.parts {
+		if p.file != nil {
+			_ = p.file.Close() // Open detects a failed write.
+		}
+		s.parts[i] = part{index: i}
 	}
 	s.Share.addUnnamed(-s.unnamed)
-	s.file, s.runs, s.count, s.data, s.index, s.unnamed = nil, nil, 0, nil, nil, 0
+	s.data, s.index, s.unnamed, s.sampled, s.oversized, s.codec, s.sealed = nil, nil, 0, 0, nil, blockCodec{}, nil
 }
 
 func prefixOf(entry []byte) uint64 {
+	if len(entry) >= 8 {
+		return binary.BigEndian.Uint64(entry)
+	}
 	var b [8]byte
 	copy(b[:], entry)
 	return binary.BigEndian.Uint64(b[:])
 }
 
-// sortBuffer sorts the buffered entries and returns a source of them.
-func (s *Sorter) sortBuffer() source {
+// sortBuffer sorts the buffered entries, and returns those of each part.
+func (s *Sorter) sortBuffer() (parts [partCount][]item) {
 	s.sortItems(s.index, 56)
 	rest := s.index
+	for i := range parts {
+		n := sort.Search(len(rest), func(n int) bool { return partOf(rest[n].prefix) > i })
+		parts[i], rest = rest[:n], rest[n:]
+	}
+	return parts
+}
+
+func (s *Sorter) readItems(items []item) source {
 	return func() ([]byte, bool, error) {
-		if len(rest) == 0 {
+		if len(items) == 0 {
 			return nil, false, nil
 		}
-		it := rest[0]
-		rest = rest[1:]
+		it := items[0]
+		items = items[1:]
 		return s.data[it.start:it.end], true, nil
 	}
 }
@@ -103,6 +139,10 @@ func (s *Sorter) sortItems(items []item, shift int) {
 	for _, it := range items {
 		end[byte(it.prefix>>shift)]++
 	}
+	if end[byte(items[0].prefix>>shift)] == len(items) {
+		s.sortItems(items, shift-8)
+		return
+	}
 	for b := 1; b < len(end); b++ {
 		next[b] = end[b-1]
 		end[b] += end[b-1]
@@ -119,57 +159,43 @@ func (s *Sorter) sortItems(items []item, shift int) {
 	}
 }
 
+// flush spills the buffer. After an error, the buffer has only the entries that are not spilled.
 func (s *Sorter) flush() error {
-	if len(s.index) == 0 {
-		return nil
-	}
-	if err := s.appendRun(s.sortBuffer()); err != nil {
-		return err
+	spilled := 0
+	for i, items := range s.sortBuffer() {
+		if len(items) == 0 {
+			continue
+		}
+		if err := s.appendRun(&s.parts[i], s.readItems(items)); err != nil {
+			s.index = s.index[spilled:]
+			return err
+		}
+		spilled += len(items)
 	}
 	s.data, s.index = s.data[:0], s.index[:0]
 	return nil
 }
 
-func (s *Sorter) appendRun(entries source) error {
-	if err := s.openFile(); err != nil {
-		return s.writeError(err)
+func (s *Sorter) fileName(p *part) string {
+	name := s.path + "." + strconv.Itoa(p.index)
+	if p.Alternate {
+		name += "a"
 	}
-	var start int64
-	if n := len(s.runs); n > 0 {
-		start = s.runs[n-1].Start + s.runs[n-1].Size
-	}
-	r, err := s.writeRun(start, entries)
-	if err != nil {
-		return s.writeError(err)
-	}
-	s.runs = append(s.runs, r)
-	return nil
+	return name + runsSuffix
 }
 
-func (s *Sorter) writeBlock(block []byte, offset int64) (int, error) {
-	n := int64(len(block))
-	if err := s.Share.reserve(n); err != nil {
-		return 0, err
-	}
-	if s.path == "" {
-		s.unnamed += n
-		s.Share.addUnnamed(n)
-	}
-	return s.file.WriteAt(block, offset)
-}
-
-func (s *Sorter) openFile() (err error) {
-	if s.file != nil {
+func (s *Sorter) openFile(p *part) (err error) {
+	if p.file != nil {
 		return nil
 	}
 	if s.path != "" {
-		s.file, err = os.OpenFile(s.path+runsSuffix, os.O_RDWR|os.O_CREATE, 0o600)
+		p.file, err = os.OpenFile(s.fileName(p), os.O_RDWR|os.O_CREATE, 0o600)
 		return err
 	}
-	if s.file, err = os.CreateTemp(s.dir, "*"+runsSuffix); err != nil {
+	if p.file, err = os.CreateTemp(s.dir, "*"+runsSuffix); err != nil {
 		return err
 	}
-	return os.Remove(s.file.Name())
+	return os.Remove(p.file.Name())
 }
 
 func (s *Sorter) writeError(err error) error {

@@ -13,6 +13,9 @@ import (
 	"cdcd/internal/problem"
 )
 
+// lettersSuffix ends the name of the file whose entries begin with a lower-case letter.
+const lettersSuffix = ".3" + runsSuffix
+
 func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
@@ -94,7 +97,7 @@ func TestOpen_DropsEntriesAfterCheckpoint(t *testing.T) {
 
 func TestOpen_DiscardsDamagedFiles(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "s")
-	for _, suffix := range []string{runsSuffix, checkpointSuffix} {
+	for _, suffix := range []string{lettersSuffix, checkpointSuffix} {
 		for i, size := 0, 1; i < 2*size; i++ {
 			s := open(t, path, "", 0)
 			expect(t, nil, s)
@@ -123,8 +126,9 @@ func TestCheckpoint_SurvivesFullDisk(t *testing.T) {
 	s := open(t, path, "", 0)
 	add(t, s, "a")
 	must(t, s.Checkpoint(1))
-	must(t, s.file.Close())
-	s.file = full
+	p := &s.parts[partOf(prefixOf([]byte("b")))]
+	must(t, p.file.Close())
+	p.file = full
 	add(t, s, "b")
 	if err := s.Checkpoint(2); !errors.Is(err, syscall.ENOSPC) || !strings.Contains(problem.Explain(err, "shop").Error(), "--work-dir") {
 		t.Fatalf("got %v", err)
@@ -137,7 +141,7 @@ func TestCheckpoint_FilesAreUnreadable(t *testing.T) {
 	s := open(t, path, "confidential identity", 0)
 	add(t, s, "confidential entry")
 	must(t, s.Checkpoint("confidential state"))
-	for _, suffix := range []string{runsSuffix, checkpointSuffix} {
+	for _, suffix := range []string{lettersSuffix, checkpointSuffix} {
 		if data, err := os.ReadFile(path + suffix); err != nil || strings.Contains(string(data), "confidential") {
 			t.Errorf("%s contains %q: %v", suffix, data, err)
 		}

@@ -34,6 +34,15 @@ type Record struct {
 	Unresolved string
 }
 
+// Size returns the bytes of the key, the value and the headers' values.
+func (r *Record) Size() int {
+	size := len(r.Key) + len(r.Value)
+	for _, h := range r.Headers {
+		size += len(h.Value)
+	}
+	return size
+}
+
 // Read calls visit for each committed record in [from, to), one partition after another and in
 // offset order. It waits for the transactions that are open in that range. It skips offsets that
 // retention has deleted.

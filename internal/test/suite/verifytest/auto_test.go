@@ -244,7 +244,7 @@ func TestAuto_ScheduleFindsUnloggedWrites(t *testing.T) {
 func TestAuto_FailureDoesNotStopStream(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, setup{})
-	f.createItems(30_000)
+	f.createItems(60_000)
 	name := f.addConnector("a", nil)
 	f.Write("cdcd.yaml", f.Read("cdcd.yaml")+"\nverify: {megabytes: 1}\n")
 	f.start()

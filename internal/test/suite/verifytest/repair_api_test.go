@@ -112,7 +112,7 @@ func TestRepairAPI_BadRequests(t *testing.T) {
 		"0 values":            func(r *repair.Request) { r.Keys[0].Tuples = [][]event.Value{nil} },
 		"no tuples":           func(r *repair.Request) { r.Keys[0].Tuples = nil },
 		"negative":            func(r *repair.Request) { r.Keys[0].Record.Partition = -1 },
-		"1001 keys":           func(r *repair.Request) { r.Keys = slices.Repeat(r.Keys, repair.MaxKeys+1) },
+		"8001 keys":           func(r *repair.Request) { r.Keys = slices.Repeat(r.Keys, repair.MaxKeys+1) },
 	} {
 		r := c.newRequest("confidential")
 		damage(&r)

@@ -65,7 +65,7 @@ func (d hookedDaemon) Repair(ctx context.Context, r repair.Request) (repair.Resp
 func TestRepair_FailureReportsConfirmedKeys(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, setup{version: mysqltest.MariaDB1011})
-	f.createItems(repair.MaxKeys + 10)
+	f.createItems(repair.BatchKeys + 10)
 	name := f.addConnector("a", nil)
 	f.start()
 	f.execUnlogged("UPDATE items SET n = 1")
@@ -82,7 +82,7 @@ func TestRepair_FailureReportsConfirmedKeys(t *testing.T) {
 	check(t, err)
 	defer topics.Close()
 
-	different := int64(repair.MaxKeys + 10)
+	different := int64(repair.BatchKeys + 10)
 	wantPartialRepair := func(ctx context.Context, fail func()) {
 		t.Helper()
 		var confirmed int64
