@@ -22,7 +22,7 @@ func (o *observation) equal() bool {
 // unchanged reports whether the row and the records are those of the previous join.
 func (o *observation) unchanged() bool {
 	return len(o.live) == o.before.countLive() && o.before.hasRow == (o.row != nil) &&
-		(o.row == nil || o.row.values == o.before.row.values || o.verbatim == o.before.row.values)
+		(o.row == nil || o.row.values == o.before.row.values || o.scanValues == o.before.row.values)
 }
 
 // confirmed reports whether concurrent changes cannot explain the difference.

@@ -51,8 +51,8 @@ func (c *comparison) openSorter(suffix string, state any) (_ *spill.Sorter, resu
 	return s, resumed, err
 }
 
-// tableReader reads an output's rows, with digests of the form [compare.Verbatim]. A row is valid only during
-// the call that receives it.
+// tableReader reads an output's rows. Their digests have the same [compare.Form] as those of the topicReader.
+// A row is valid only during the call that receives it.
 type tableReader interface {
 	estimateRows(ctx context.Context) (int64, error)
 	// readRange reads the range after a key, and returns its last key, or nil at the table's end.
@@ -67,8 +67,7 @@ type tableReader interface {
 	compareRow(ctx context.Context, r *row, with *record) (string, compare.Result, error)
 }
 
-// topicReader reads an output's records, with digests of the form [compare.Verbatim]. A record is valid only
-// during the call that receives it.
+// topicReader reads an output's records. A record is valid only during the call that receives it.
 type topicReader interface {
 	startOffsets() topic.Offsets
 	endOffsets(ctx context.Context) (topic.Offsets, error)

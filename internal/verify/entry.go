@@ -10,7 +10,7 @@ import (
 	"cdcd/internal/verify/topic"
 )
 
-// keyHash is the hash of a decoded key.
+// keyHash identifies a decoded key.
 type keyHash = compare.Key
 
 const keySize = len(keyHash{})

@@ -12,14 +12,14 @@ import (
 
 // observation is a candidate whose records and row have been read again.
 type observation struct {
-	before   candidate
-	live     []*record // the candidate's live records that still exist
-	lookup   rows.Key  // nil if the row could not be read by key
-	row      *row      // nil if absent
-	verbatim [2]uint64 // its values as the scan has them
-	rowKey   string
-	result   compare.Result // set if there is a row and exactly one record that holds one
-	hidden   compare.Result // the hidden values in the live records; set for a finding without a row
+	before     candidate
+	live       []*record // the candidate's live records that still exist
+	lookup     rows.Key  // nil if the row could not be read by key
+	row        *row      // nil if absent
+	scanValues [2]uint64 // its values as the scan has them
+	rowKey     string
+	result     compare.Result // set if there is a row and exactly one record that holds one
+	hidden     compare.Result // the hidden values in the live records; set for a finding without a row
 
 	truncated bool // a truncate follows that record
 	filtered  bool // row is nil, but the table has a row that a filter drops
@@ -110,7 +110,7 @@ func (c *comparison) observeFiltered(ctx context.Context, batch []*observation) 
 
 func (c *comparison) observeRow(ctx context.Context, o *observation, r *row) (err error) {
 	o.row = &row{key: r.key, snapshotKey: r.snapshotKey, rowDigest: rowDigest{values: r.values, lookup: bytes.Clone(r.lookup)}}
-	o.verbatim = r.values
+	o.scanValues = r.values
 	if !o.confirmed() { // it joins the round
 		o.row.values = c.table.decodeValues(r)
 	}

@@ -17,7 +17,7 @@ import (
 	"cdcd/internal/verify/topic"
 )
 
-// sorterBytes is the buffer of each sorter. At most three are full at the same time.
+// sorterBytes is the buffer of each sorter. At most four are full at the same time.
 const sorterBytes = 12 << 20
 
 // outputRun is one attempt to verify an output. It turns observations into a result.
@@ -52,7 +52,7 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	if r.table, err = openTable(v.db, output, v.Config.WholeFloats()); err != nil {
 		return err
 	}
-	if r.topic, err = openTopic(ctx, v.Topics, output); err != nil {
+	if r.topic, err = openTopic(ctx, v.Topics, output, r.table.form); err != nil {
 		return err
 	}
 	if err := r.prepareReads(ctx); err != nil {
@@ -139,7 +139,7 @@ func (r *outputRun) recheck(ctx context.Context, c *comparison, candidates *spil
 		} else {
 			candidates, err = c.sendWrites(ctx, findings, func(finding *candidate, w *write) error {
 				r.unchecked++
-				return r.repairs.add(ctx, r.output, w.lookup, w.liveRecords(finding), w.class)
+				return r.repairs.add(ctx, r.output, w.lookup, w.liveRecords(finding), w.class, true)
 			})
 		}
 		defer candidates.Close()
@@ -278,6 +278,11 @@ func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
 		r.result.Unlisted++
 	}
 	r.result.situation.Found[v.class]++
+	if len(o.live) > 0 && (o.row == nil || o.result.Outcome == compare.Unknown) { // for noteTarget, which needs the exact kind
+		if err := r.topic.decode(ctx, o.live[0]); err != nil {
+			return err
+		}
+	}
 	key, targets := r.addressFinding(ctx, o, v.class)
 	switch {
 	case r.findings.Sorter != nil:
@@ -286,7 +291,7 @@ func (r *outputRun) addFinding(ctx context.Context, o *observation) error {
 		return nil
 	}
 	r.restoreOldRows(ctx, o)
-	return r.repairs.add(ctx, r.output, key, targets, v.class)
+	return r.repairs.add(ctx, r.output, key, targets, v.class, false)
 }
 
 // addressFinding returns the row and the records that a repair writes. The key is nil if it cannot write them.
@@ -306,12 +311,16 @@ func (r *outputRun) addressFinding(ctx context.Context, o *observation, class de
 	return key, targets
 }
 
-// storeFinding omits the write of a delete, which needs the old row, and is always rechecked.
+// storeFinding omits the write if the key must be rechecked: a delete needs the old row, and a legacy connector
+// would delete the key of a row that has disappeared.
 func (r *outputRun) storeFinding(o *observation, w write, targets []*record) error {
 	if len(targets) == 1 {
 		w.key = targets[0].raw.Key
 	}
-	if w.lookup != nil && o.row != nil && (len(targets) == 0 || len(w.key) > 0) {
+	if o.row != nil && o.confirmed() {
+		o.before.row.values = o.scanValues
+	}
+	if w.lookup != nil && o.row != nil && (len(targets) == 0 || len(w.key) > 0) && !r.isLegacy() {
 		o.before.write = w.append(nil)
 	}
 	return r.findings.write(o.before.append(r.findings.buf[:0]))

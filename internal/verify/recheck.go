@@ -155,10 +155,8 @@ func (r *round) addCandidate(ctx context.Context, o *observation) error {
 		}
 	}
 	for _, live := range o.live {
-		if live.raw.Value != nil { // see rereadDuplicates for the others
-			if err := r.topic.decode(ctx, live); err != nil {
-				return err
-			}
+		if err := r.topic.decode(ctx, live); err != nil {
+			return err
 		}
 		// The record's own key differs from the candidate's if the join has resolved an alias.
 		if live.key != o.before.key {

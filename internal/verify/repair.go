@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"cdcd/internal/health/humanize"
 	"cdcd/internal/problem"
@@ -17,6 +18,9 @@ import (
 
 // requestOverhead exceeds the size of a repair request without its keys.
 const requestOverhead = 64 << 10
+
+// quickFlush is the duration of a batch that leaves one of twice its size far from the connector's timeout.
+const quickFlush = time.Second
 
 // repairAll repairs the tasks in order, until one fails.
 func (v *verifier) repairAll(ctx context.Context, tasks []task) error {
@@ -33,8 +37,8 @@ func (v *verifier) repairAll(ctx context.Context, tasks []task) error {
 // findings from before the repair, so that keys without a recheck cannot clear a mark.
 func (v *verifier) repairTask(ctx context.Context, t task) (err error) {
 	before := *t.result
-	queue := &repairQueue{send: v.sendRepair, decision: before.Decision, limit: before.Repairable, remaining: before.situation.Found}
-	queue.unattended, queue.deleteOnly, queue.legacy = v.Unattended != nil, v.DeleteExtra, v.checkpoint.marks == nil
+	queue := &repairQueue{send: v.sendRepair, decision: before.Decision, limit: before.Repairable, remaining: before.situation.Found, found: before.Counts.Total()}
+	queue.unattended, queue.deleteOnly, queue.legacy = v.Unattended != nil, v.DeleteExtra, v.isLegacy()
 	if v.status.Protocol >= 5 {
 		queue.maxKeys = repair.MaxKeys
 	}
@@ -67,6 +71,9 @@ func (v *verifier) repairTask(ctx context.Context, t task) (err error) {
 	t.result.rejection, t.result.RepairRefused = queue.refusal, cmp.Or(queue.refusal, t.result.RepairRefused)
 	return nil
 }
+
+// isLegacy reports whether the connector runs on release 0.3.
+func (v *verifier) isLegacy() bool { return v.checkpoint.marks == nil }
 
 // staysIncomparable reports whether a repair has rewritten all that it could, and the recheck r still cannot
 // compare some records. A cause since the first scan may be the reason, and then another repair can help.
@@ -110,7 +117,8 @@ type repairQueue struct {
 	// and the others by the columns of the record key. Keys with another limit are separate.
 	pending     []repair.Request
 	keys, bytes int
-	// Each flush doubles the size of a batch up to maxKeys, unless the connector has skipped most of one.
+	// Each quick flush doubles the size of a batch, up to maxKeys. It starts again after a slow one, or if the
+	// connector skips most keys.
 	doublings, maxKeys int
 
 	found     int64 // the findings at the time of the repair
@@ -119,8 +127,9 @@ type repairQueue struct {
 	transient bool // a later run may not meet the refusal
 }
 
-// add queues a key. The connector overwrites or deletes its live records.
-func (q *repairQueue) add(ctx context.Context, output *compare.Output, key rows.Key, live []*record, class decide.Class) error {
+// add queues a key. The connector overwrites or deletes its live records. It never deletes those of a stored
+// finding, whose row may have disappeared long ago.
+func (q *repairQueue) add(ctx context.Context, output *compare.Output, key rows.Key, live []*record, class decide.Class, stored bool) error {
 	if q.remaining[class]--; !q.decision.Selected.Has(class) || q.limit == 0 || (q.unattended && q.remaining[class] < 0) {
 		return nil
 	}
@@ -137,7 +146,7 @@ func (q *repairQueue) add(ctx context.Context, output *compare.Output, key rows.
 	}
 	// The row may be purged before the connector rereads it. The repair's delete could then pass a
 	// filter that dropped the real one.
-	keeps := !extra && (q.unattended || output.RepairExcluded || ((output.ExtraUnknown != "" || output.Filtered) && !q.legacy))
+	keeps := !extra && (stored || q.unattended || output.RepairExcluded || ((output.ExtraUnknown != "" || output.Filtered) && !q.legacy))
 	for _, r := range live {
 		record := &repair.Record{Key: r.raw.Key, Partition: r.Partition}
 		if err := q.addKey(ctx, request, repair.Key{Tuples: tuples, Record: record, Before: r.oldRow, KeepsRecord: keeps && r.kind != compare.Revealing}); err != nil {
@@ -168,7 +177,8 @@ func (q *repairQueue) addKey(ctx context.Context, request repair.Request, key re
 }
 
 func (q *repairQueue) flush(ctx context.Context) error {
-	if repair.BatchKeys<<q.doublings < q.maxKeys {
+	began, size := time.Now(), q.doublings
+	if repair.BatchKeys<<size < q.maxKeys {
 		q.doublings++
 	}
 	for _, request := range q.pending {
@@ -177,6 +187,11 @@ func (q *repairQueue) flush(ctx context.Context) error {
 		} else if err != nil {
 			return err
 		}
+	}
+	if took := time.Since(began); took > 2*quickFlush {
+		q.doublings = 0
+	} else if took > quickFlush {
+		q.doublings = min(q.doublings, size)
 	}
 	q.pending, q.keys, q.bytes = nil, 0, 0
 	return nil

@@ -15,6 +15,7 @@ import (
 
 	"cdcd/event"
 	"cdcd/internal/mark"
+	"cdcd/internal/test/env/virtual"
 	"cdcd/internal/verify/repair"
 )
 
@@ -146,24 +147,30 @@ func TestMeter_TimeLeftIgnoresResumedWork(t *testing.T) {
 func TestRepairQueue_GrowsBatches(t *testing.T) {
 	for _, c := range []struct {
 		maxKeys, fitting int
+		perKey           time.Duration
 		want             []int
 	}{
-		{0, repair.MaxKeys, slices.Repeat([]int{1000}, 23)},
-		{repair.MaxKeys, repair.MaxKeys, []int{1000, 2000, 4000, 8000, 8000}},
-		{repair.MaxKeys, 400, slices.Repeat([]int{1000, 600, 200}, 23)},
+		{0, repair.MaxKeys, 0, slices.Repeat([]int{1000}, 23)},
+		{repair.MaxKeys, repair.MaxKeys, 0, []int{1000, 2000, 4000, 8000, 8000}},
+		{repair.MaxKeys, 400, 0, slices.Repeat([]int{1000, 600, 200}, 23)},
+		{repair.MaxKeys, repair.MaxKeys, 400 * time.Microsecond, []int{1000, 2000, 4000, 4000, 4000, 4000, 4000}},
+		{repair.MaxKeys, repair.MaxKeys, 3 * time.Millisecond, slices.Repeat([]int{1000}, 23)},
 	} {
 		var got []int
 		q := &repairQueue{maxKeys: c.maxKeys, send: func(_ context.Context, r repair.Request) (response repair.Response, _ error) {
 			got = append(got, len(r.Keys))
+			virtual.Sleep(time.Duration(len(r.Keys)) * c.perKey)
 			for i := c.fitting; i < len(r.Keys); i++ {
 				response.Retry = append(response.Retry, i)
 			}
 			return response, nil
 		}}
-		for range 23_000 {
-			check(t, q.addKey(t.Context(), repair.Request{}, repair.Key{}))
-		}
-		check(t, q.flush(t.Context()))
+		synctest.Test(t, func(t *testing.T) {
+			for range 23_000 {
+				check(t, q.addKey(t.Context(), repair.Request{}, repair.Key{}))
+			}
+			check(t, q.flush(t.Context()))
+		})
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%+v: got %v", c, got)
 		}

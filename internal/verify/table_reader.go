@@ -30,9 +30,11 @@ type databaseTable struct {
 	comparer      *compare.Comparer
 	locator       *compare.Locator // nil unless a mark depends on the slots
 	lookupColumns []int
-	mapper        *rows.KeyMapper             // nil if rows cannot be read by record key
-	unmappable    string                      // the reason why lookupKey returns nil
-	pace          func(context.Context) error // see Unattended.Pace
+	// form is that of all digests. It is Decoded if rereading the rows with other bytes would need scans.
+	form       compare.Form
+	mapper     *rows.KeyMapper             // nil if rows cannot be read by record key
+	unmappable string                      // the reason why lookupKey returns nil
+	pace       func(context.Context) error // see Unattended.Pace
 
 	batch     []row
 	arena     compare.Arena // holds its readings
@@ -56,6 +58,9 @@ func openTable(db *rows.DB, output *compare.Output, wholeFloats bool) (*database
 	}
 	if !table.CanReadKeys(t.lookupColumns) {
 		t.lookupColumns = keyColumns
+	}
+	if table.CanReadKeys(t.lookupColumns) {
+		t.form = compare.Verbatim
 	}
 	if !table.CanReadKeys(keyColumns) {
 		t.unmappable = "the columns of the record key have no usable index"
@@ -116,6 +121,9 @@ func (t *databaseTable) visitBatch(ctx context.Context, b *rows.Batch, keepReadi
 	for i, key := range keys {
 		if t.published[i] {
 			t.batch[i].lookup = key
+			if t.form == compare.Decoded && t.batch[i].rejection == nil {
+				t.batch[i].values = t.decodeValues(&t.batch[i])
+			}
 			if err := visit(&t.batch[i]); err != nil {
 				return err
 			}
@@ -146,7 +154,7 @@ func (t *databaseTable) digestReading(ctx context.Context, reading *event.Rows, 
 			key, reason := t.comparer.Rejection()
 			r.rejection = &Finding{Outcome: Unknown, Key: key, Reason: "the connector cannot encode the row: " + reason}
 		}
-		if !keep || repeats || d.Kind == compare.Keyless {
+		if repeats || d.Kind == compare.Keyless || (!keep && t.form == compare.Verbatim) {
 			return nil
 		}
 		e, err := t.comparer.DecodeRow(ctx, &t.arena)

@@ -17,14 +17,15 @@ type kafkaTopic struct {
 	name     string
 	info     topic.Info
 	comparer *compare.Comparer
+	form     compare.Form // that of the table
 }
 
-func openTopic(ctx context.Context, client *topic.Client, output *compare.Output) (*kafkaTopic, error) {
+func openTopic(ctx context.Context, client *topic.Client, output *compare.Output, form compare.Form) (*kafkaTopic, error) {
 	comparer, err := output.NewComparer()
 	if err != nil {
 		return nil, tableError{err}
 	}
-	t := &kafkaTopic{client: client, name: output.Topic, comparer: comparer}
+	t := &kafkaTopic{client: client, name: output.Topic, comparer: comparer, form: form}
 	return t, t.refreshInfo(ctx)
 }
 
@@ -60,7 +61,7 @@ func (t *kafkaTopic) readAt(ctx context.Context, partition int32, offsets []int6
 func (t *kafkaTopic) digestRecords(ctx context.Context, visit func(*record) error) func(*topic.Record) error {
 	var r record
 	return func(raw *topic.Record) error {
-		d, err := t.comparer.Record(ctx, raw, compare.Verbatim)
+		d, err := t.comparer.Record(ctx, raw, t.form)
 		if err != nil {
 			return err
 		}
@@ -72,7 +73,7 @@ func (t *kafkaTopic) digestRecords(ctx context.Context, visit func(*record) erro
 }
 
 func (t *kafkaTopic) decode(ctx context.Context, r *record) error {
-	if r.kind != compare.Live {
+	if r.kind != compare.Live || r.raw.Value == nil { // see rereadDuplicates
 		return nil
 	}
 	d, err := t.comparer.Record(ctx, r.raw, compare.Decoded)

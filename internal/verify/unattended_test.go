@@ -52,7 +52,7 @@ func TestRepairQueue_UnattendedDeletesOnlyConfirmedKeys(t *testing.T) {
 		return repair.Response{}, nil
 	}}
 	for _, class := range []decide.Class{decide.Extra, decide.Extra, decide.Outdated, decide.Different} {
-		check(t, q.add(t.Context(), &compare.Output{Table: &schema.Table{}}, nil, []*record{{raw: &topic.Record{}}}, class))
+		check(t, q.add(t.Context(), &compare.Output{Table: &schema.Table{}}, nil, []*record{{raw: &topic.Record{}}}, class, false))
 	}
 	check(t, q.flush(t.Context()))
 	if !slices.Equal(keeps, []bool{false, true}) {
@@ -66,7 +66,7 @@ func TestRepairQueue_SendsKeepsRecordOnlyForRetainedKeys(t *testing.T) {
 	f := func(name string, output compare.Output, q repairQueue, class decide.Class, want bool) {
 		t.Helper()
 		output.Table, q.limit, q.decision.Selected = &schema.Table{}, 1, decide.Writable
-		check(t, q.add(t.Context(), &output, nil, []*record{{raw: &topic.Record{}}}, class))
+		check(t, q.add(t.Context(), &output, nil, []*record{{raw: &topic.Record{}}}, class, false))
 		body, err := json.Marshal(q.pending[0])
 		check(t, err)
 		if bytes.Contains(body, []byte("keepsRecord")) != want {

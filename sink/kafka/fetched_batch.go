@@ -196,6 +196,9 @@ func parseRecord(b []byte) (r record, err error) {
 }
 
 func cutVarint(b []byte) (int64, []byte, error) {
+	if len(b) > 0 && b[0] < 0x80 { // a record has over ten short ones
+		return int64(b[0]>>1) ^ -int64(b[0]&1), b[1:], nil
+	}
 	v, n := binary.Varint(b)
 	if n <= 0 {
 		return 0, nil, io.ErrUnexpectedEOF

@@ -78,6 +78,9 @@ func (r *Repair) Add(k RepairKey) {
 	r.keys = append(r.keys, e)
 }
 
+// Size returns the bytes of the encoded records.
+func (r *Repair) Size() int { return len(r.chunk.batch.Data) }
+
 // writeRepair commits the records of r at the current position. The queue must be empty, because it
 // uses the sink and the fields of orderLoop.
 func (p *pipeline) writeRepair(ctx context.Context, r *Repair) error {

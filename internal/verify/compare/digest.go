@@ -105,6 +105,7 @@ type Comparer struct {
 	operation                              *reader // nil if no record can be a truncate
 	headers, rowHeaders                    []shape.Label
 	lastRow                                format.Record // has only a copy of the headers
+	knownKeys                              []knownKey    // by record
 	versions                               func() []version
 	snapshotConversions                    func() map[int][]*shape.Column
 
@@ -162,7 +163,8 @@ func (c *Comparer) Rows(ctx context.Context, r *event.Rows, visit func(row int, 
 
 // DecodeRow returns the record of the [Live] row that [Comparer.Rows] is visiting, in the memory of a.
 func (c *Comparer) DecodeRow(ctx context.Context, a *Arena) (Expected, error) {
-	if err := c.rowValue.read(ctx, c.batch.Value(c.row), c.splitHeaders(&c.batch.Records[c.row])); err != nil {
+	headers := c.splitHeaders(&c.batch.Records[c.row])
+	if err := cmp.Or(c.readRowKey(ctx, headers), c.rowValue.read(ctx, c.batch.Value(c.row), headers)); err != nil {
 		return Expected{}, c.wrapRowError(err)
 	}
 	return Expected{a.copyCells(c.rowKey.cells), a.copyCells(c.rowValue.cells)}, nil
@@ -195,7 +197,10 @@ func (c *Comparer) digestExpected(ctx context.Context) (d Digest, err error) {
 		return d, errRoutedByValue
 	}
 	headers := c.splitHeaders(r)
-	if err := cmp.Or(c.rowKey.read(ctx, c.batch.Key(c.row), headers), c.rowValue.readAs(ctx, Verbatim, c.batch.Value(c.row), headers)); err != nil {
+	if d.Key, err = c.hashRowKey(ctx, headers); err != nil {
+		return d, err
+	}
+	if err := c.rowValue.readAs(ctx, Verbatim, c.batch.Value(c.row), headers); err != nil {
 		return d, err
 	}
 	if c.rowValue.isNull {
@@ -204,8 +209,35 @@ func (c *Comparer) digestExpected(ctx context.Context) (d Digest, err error) {
 	if len(c.rowValue.cells)+c.rowValue.hashed.Members == 0 {
 		return d, errors.New("value.converter omits the columns, so the records cannot be compared with the rows")
 	}
+	d.Value = c.rowValue.hashValue()
+	return d, nil
+}
+
+// knownKey is the result of hashRowKey for the bytes with a hash.
+type knownKey struct {
+	encoding uint64
+	key      Key
+}
+
+// hashRowKey reuses the result for the same record of the previous batch, which is often another reading of its row.
+func (c *Comparer) hashRowKey(ctx context.Context, headers []shape.Label) (Key, error) {
+	for len(c.knownKeys) <= c.row {
+		c.knownKeys = append(c.knownKeys, knownKey{})
+	}
+	known := &c.knownKeys[c.row]
+	if encoding := xxhash.Sum64(c.batch.Key(c.row)); encoding != known.encoding {
+		if err := c.readRowKey(ctx, headers); err != nil {
+			return Key{}, err
+		}
+		*known = knownKey{encoding, c.rowKey.hashKey()}
+	}
+	return known.key, nil
+}
+
+func (c *Comparer) readRowKey(ctx context.Context, headers []shape.Label) error {
+	err := c.rowKey.read(ctx, c.batch.Key(c.row), headers)
 	c.rowKey.orderKey()
-	return Digest{Key: c.rowKey.hashKey(), Value: c.rowValue.hashValue()}, nil
+	return err
 }
 
 // splitHeaders returns the headers of r, which are usually those of the previous record.

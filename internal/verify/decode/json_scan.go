@@ -86,15 +86,21 @@ func findSpecial(data []byte, i int) int {
 // findStringEnd returns the index of the first quote from i that is not escaped. Without one, the result is at
 // least len(data). A JSON document in a string has many escapes, so it skips eight bytes with all of theirs.
 func findStringEnd(data []byte, i int) int {
-	for i+8 <= len(data) {
+	var carry uint64 // marks the first byte of the next word as escaped
+	for ; i+8 <= len(data); i += 8 {
 		word := binary.LittleEndian.Uint64(data[i:])
-		quotes, backslashes := matchBytes(word, '"'), matchBytes(word, '\\')
-		if escaped := backslashes << 8; backslashes&escaped != 0 {
+		backslashes := matchBytes(word, '\\')
+		escaped := backslashes<<8 | carry
+		if backslashes&escaped != 0 {
 			break
-		} else if quotes &^= escaped; quotes != 0 {
+		}
+		if quotes := matchBytes(word, '"') &^ escaped; quotes != 0 {
 			return i + bits.TrailingZeros64(quotes)/8
 		}
-		i += 8 + int(backslashes>>63)
+		carry = backslashes >> 56
+	}
+	if carry != 0 {
+		i++
 	}
 	for i = findSpecial(data, i); i < len(data) && data[i] == '\\'; {
 		i = findSpecial(data, i+2)

@@ -16,8 +16,9 @@ const (
 
 // checkpoint is stored as encrypted JSON.
 type checkpoint struct {
-	Parts [partCount]part
-	State json.RawMessage
+	Parts   [partCount]part
+	Sampled int64
+	State   json.RawMessage
 }
 
 // Open returns the sorter whose file names start with path, and which buffers limit bytes. If it
@@ -42,7 +43,7 @@ func (s *Sorter) loadCheckpoint() (state []byte, ok bool) {
 	if err != nil || json.Unmarshal(data, &c) != nil {
 		return nil, false
 	}
-	s.parts = c.Parts
+	s.parts, s.sampled = c.Parts, c.Sampled
 	for i := range s.parts {
 		p := &s.parts[i]
 		s.removeFile(&part{Alternate: !p.Alternate, index: i}) // from an interrupted compaction
@@ -61,7 +62,7 @@ func (s *Sorter) Checkpoint(state any) (err error) {
 	if err := s.flush(); err != nil {
 		return err
 	}
-	c := checkpoint{Parts: s.parts}
+	c := checkpoint{Parts: s.parts, Sampled: s.sampled}
 	if c.State, err = json.Marshal(state); err != nil {
 		return err
 	}

@@ -33,6 +33,9 @@ func (s *Sorter) Compact(ctx context.Context, state any) error {
 	err := s.mergeAll(ctx, s.readRuns(p), func(entries source) error { return s.appendRun(&compacted, entries) })
 	if err == nil {
 		*p = compacted
+		if p.index == 0 {
+			s.sampled = p.Count
+		}
 		err = s.Checkpoint(state)
 	}
 	if err != nil {
@@ -42,7 +45,6 @@ func (s *Sorter) Compact(ctx context.Context, state any) error {
 	}
 	s.removeFile(&old)
 	if p.index == 0 {
-		s.sampled = p.Count
 		for i := range s.parts {
 			if s.parts[i].Count > p.Count+p.Count/partExcess+minExcess {
 				s.oversized = append(s.oversized, &s.parts[i])

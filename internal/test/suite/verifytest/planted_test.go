@@ -12,6 +12,7 @@ import (
 
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/kafkatest"
+	"cdcd/internal/test/env/mysqltest"
 	"cdcd/internal/verify"
 )
 
@@ -159,4 +160,15 @@ func TestPlanted_FindsExactlyTheDifferences(t *testing.T) {
 
 func sortFindings(r *verify.Result) []verify.Finding {
 	return slices.SortedFunc(slices.Values(r.Findings), func(a, b verify.Finding) int { return strings.Compare(a.Key, b.Key) })
+}
+
+// No query can select these rows by their record key, so the scan must decode the records with other bytes.
+func TestPlanted_EqualWithoutLookups(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, setup{version: mysqltest.MariaDB1011, kafka: kafkatest.Fake(t)})
+	f.exec("CREATE TABLE t (id POINT PRIMARY KEY, price DECIMAL(10,2))", "INSERT INTO t VALUES (POINT(1, 1), 1.5), (POINT(2, 2), 2.5)")
+	f.addConnector("a", map[string]string{"value.converter.schemas.enable": "true"})
+	f.start()
+	f.exec("ALTER TABLE t MODIFY price DECIMAL(12,4)")
+	f.verify().want(0)
 }

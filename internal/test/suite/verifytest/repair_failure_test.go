@@ -110,3 +110,38 @@ func TestRepair_FailureReportsConfirmedKeys(t *testing.T) {
 	// The remaining keys are written, but their recheck fails. This run updates the marks.
 	wantPartialRepair(t.Context(), func() { _ = os.RemoveAll(f.workDir) })
 }
+
+// The findings are stored during the prompt. A delete would lack the old row, and the plan has none.
+func TestRepair_KeepsKeyWhoseRowVanishes(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, setup{})
+	f.createItems(3)
+	name := f.addConnector("a", nil)
+	f.start()
+	f.execUnlogged("UPDATE items SET n = 1")
+	c, answer := f.startRepair(name, "--json")
+	f.execUnlogged("DELETE FROM items WHERE id = 1")
+	f.exec("DELETE FROM items WHERE id = 2")
+	check(t, answer.Close())
+	if r := c.wait().want(1, "items extra id=1").results[0]; r.Repaired != 1 {
+		t.Errorf("repaired %d keys, want 1", r.Repaired)
+	}
+}
+
+func TestRepair_LimitsBytesOfLargeRecords(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, setup{})
+	f.createItems(450)
+	var labels []string
+	for i := range 100 { // its schema repeats them, so that a record has about 100 KB
+		labels = append(labels, fmt.Sprintf("'%0250d'", i))
+	}
+	f.exec("ALTER TABLE items ADD label ENUM(" + strings.Join(labels, ",") + ")")
+	f.addConnector("a", map[string]string{"value.converter.schemas.enable": "true", "producer.override.compression.type": "lz4"})
+	f.start()
+	f.execUnlogged("UPDATE items SET n = 1")
+	f.verify("--repair", "--yes").want(0)
+	if requests := strings.Count(f.Log.String(), "repaired keys"); requests != 2 {
+		t.Errorf("45 MB of records took %d requests, want 2", requests)
+	}
+}
