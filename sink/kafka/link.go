@@ -32,13 +32,13 @@ func (m *roundTripMeter) estimate() time.Duration {
 	return slices.Min(m.samples[:min(max(m.count, 1), len(m.samples))])
 }
 
-// upperEstimate returns the second highest of the latest samples, or 0 before the second.
-func (m *roundTripMeter) upperEstimate() time.Duration {
+// spread returns the median and the second highest of the latest samples. Missing ones count as 0.
+func (m *roundTripMeter) spread() (median, high time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	sorted := m.samples
 	slices.Sort(sorted[:])
-	return sorted[len(sorted)-2]
+	return sorted[len(sorted)/2-1], sorted[len(sorted)-2]
 }
 
 // throughputMeter measures how many uncompressed bytes Kafka acknowledges in backlogRoundTrips

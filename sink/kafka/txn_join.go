@@ -85,10 +85,15 @@ func (k *Kafka) releasePartitions(in *interval, ps []*partition) {
 func (t *Transactional) addAheadOfLeaders(in *interval, ps []*partition) bool {
 	ctx, cancel := context.WithTimeout(t.k.ctx, maxMarkerWait)
 	defer cancel()
+	times := t.estimateTimes()
+	if times.headStart() > 0 {
+		// The batches would follow a rejected addition, and each leader but one would wait for its turn.
+		_ = retry.Sleep(ctx, time.Until(t.markerWait.wakeAt.Add(times.write)))
+	}
 	req := t.newAddRequest(ps)
 	backoff := retry.Backoff{Min: time.Millisecond, Max: 10 * time.Millisecond}
 	for n := 1; ; n++ {
-		stop := t.releaseAfterHeadStart(in, ps)
+		stop := t.releaseAfter(times.headStart(), in, ps)
 		_, err := t.sendAddRequest(ctx, req)
 		switch released := stop(); {
 		case err == nil:
@@ -105,18 +110,28 @@ func (t *Transactional) addAheadOfLeaders(in *interval, ps []*partition) bool {
 // minOverlappedRoundTrip is the smallest saving that is worth the risk of a leader's backoff.
 const minOverlappedRoundTrip = 5 * time.Millisecond
 
-// coordinatorTimes estimates the round-trip time, and the time for a replicated write of the coordinator.
-func (t *Transactional) coordinatorTimes() (roundTrip, write time.Duration) {
-	roundTrip = t.k.client.distance.estimate()
-	return roundTrip, max(t.addTimes.upperEstimate()-roundTrip, time.Millisecond)
+// coordinatorTimes holds the round-trip time, and the time for a typical and a slow replicated write of the coordinator.
+type coordinatorTimes struct{ roundTrip, write, slowWrite time.Duration }
+
+func (t *Transactional) estimateTimes() coordinatorTimes {
+	roundTrip := t.k.client.distance.estimate()
+	median, high := t.addTimes.spread()
+	return coordinatorTimes{roundTrip, max(median-roundTrip, time.Millisecond), max(high-roundTrip, time.Millisecond)}
 }
 
-// releaseAfterHeadStart saves a round trip on a long link: the batches follow the addition by the
-// time that the coordinator usually needs for it. stop reports whether they were released.
-func (t *Transactional) releaseAfterHeadStart(in *interval, ps []*partition) (stop func() bool) {
+// headStart returns the time by which the batches follow the addition, which saves a round trip. It is 0 if
+// the link is short, and they await the response.
+func (c coordinatorTimes) headStart() time.Duration {
+	if c.roundTrip < max(2*c.slowWrite, minOverlappedRoundTrip) {
+		return 0
+	}
+	return c.slowWrite
+}
+
+// releaseAfter releases the partitions after a head start, unless that is 0. stop reports whether it has.
+func (t *Transactional) releaseAfter(headStart time.Duration, in *interval, ps []*partition) (stop func() bool) {
 	k := t.k
-	roundTrip, headStart := t.coordinatorTimes()
-	if roundTrip < max(2*headStart, minOverlappedRoundTrip) {
+	if headStart == 0 {
 		return func() bool { return false }
 	}
 	done := make(chan struct{})

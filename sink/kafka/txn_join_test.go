@@ -94,6 +94,39 @@ func TestJoin_Timeline(t *testing.T) {
 	f("the classic protocol always awaits it", 1, 20*ms, 10*ms, 33*ms, 53*ms, 70*ms)
 }
 
+// A slow coordinator delays the request that completes a transaction, which must still precede the next addition.
+func TestJoin_AdditionFollowsCompletion(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const slowWrite = 8 * time.Millisecond
+		c := startDistant(t, 2, 20*time.Millisecond)
+		for range 5 {
+			c.commit(t, slowWrite)
+		}
+		for range 2 { // the second is ready when the first has committed
+			check(t, transact(t.Context(), c.sink, shop, c.next, c.next+1))
+			c.next++
+			virtual.Sleep(10 * time.Millisecond)
+		}
+		check(t, c.sink.Flush(t.Context()))
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if wakes, adds := c.arrivals[kmsg.DescribeTransactions], c.arrivals[kmsg.AddPartitionsToTxn]; len(wakes) == 0 || len(adds) != 2 || adds[1] != wakes[0]+slowWrite {
+			t.Errorf("DescribeTransactions arrived after %v, and the additions after %v", wakes, adds)
+		}
+	})
+}
+
+// Two slow additions must not delay the next eight transactions.
+func TestWakeDelay_AllowsForSlowWritesOnlyIfIdle(t *testing.T) {
+	const ms = time.Millisecond
+	times := coordinatorTimes{roundTrip: 20 * ms, write: 3 * ms, slowWrite: 9 * ms}
+	for next, want := range map[time.Duration]time.Duration{0: 17 * ms, 30 * ms: 24 * ms, idleWait: 36 * ms} {
+		if got := times.wakeDelay(next); got != want {
+			t.Errorf("with the next transaction in %v: got %v, want %v", next, got, want)
+		}
+	}
+}
+
 // An addition that fails, or arrives during a later transaction, causes no takeover.
 func TestJoin_Faults(t *testing.T) {
 	for _, roundTrip := range []time.Duration{2 * time.Millisecond, 20 * time.Millisecond} {

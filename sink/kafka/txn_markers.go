@@ -18,6 +18,7 @@ import (
 type markerWait struct {
 	committed       time.Time     // time of the last commit; zero once its markers have been awaited
 	delay           time.Duration // time from a commit to the first DescribeTransactions poll
+	wakeAt          time.Time     // when the latest request of wakeCoordinator is sent
 	pollingDisabled atomic.Bool   // the coordinator rejects DescribeTransactions
 	waking          atomic.Int32  // the number of unfinished calls of wakeCoordinator
 }
@@ -111,10 +112,8 @@ func (t *Transactional) wakeCoordinator() {
 	if !t.broker.supports(kmsg.DescribeTransactions) || t.cfg.Interval == 0 || s.pollingDisabled.Load() || s.waking.Load() >= maxWaking {
 		return
 	}
-	// The decision and the markers take about four writes. On a long link, the request can be later
-	// and still precede the next transaction by two.
-	roundTrip, write := t.coordinatorTimes()
-	delay, coordinator := max(4*write, roundTrip-write), t.coordinator
+	delay, coordinator := t.estimateTimes().wakeDelay(t.nextDue()), t.coordinator
+	s.wakeAt = time.Now().Add(delay)
 	s.waking.Add(1)
 	k.spawn(func() {
 		defer s.waking.Add(-1)
@@ -126,4 +125,21 @@ func (t *Transactional) wakeCoordinator() {
 			s.pollingDisabled.Store(true)
 		}
 	})
+}
+
+// wakeDelay returns the time from a commit until the request of wakeCoordinator, if the next transaction is due
+// after next. The decision and the markers take about four writes. The delay allows for slow ones only if the
+// request still precedes that transaction by two, which it always does after a round trip less one write.
+func (c coordinatorTimes) wakeDelay(next time.Duration) time.Duration {
+	return max(4*c.write, c.roundTrip-c.write, min(4*c.slowWrite, next-2*c.write))
+}
+
+// nextDue returns the time until the transaction after the active one is due, or idleWait if it has no changes yet.
+func (t *Transactional) nextDue() time.Duration {
+	t.k.mu.Lock()
+	defer t.k.mu.Unlock()
+	if t.batcher.state == nil {
+		return idleWait
+	}
+	return time.Until(t.batcher.nextStart)
 }

@@ -38,7 +38,8 @@ func startCluster(t *testing.T, brokers int) *cluster {
 		// Restore Kafka's defaults, so that a busy broker is not fenced and an idle one uses little CPU.
 		"broker.heartbeat.interval.ms": "2000", "broker.session.timeout.ms": "9000", "log.cleaner.backoff.ms": "15000",
 		"transaction.abort.timed.out.transaction.cleanup.interval.ms": "10000", "metadata.max.idle.interval.ms": "500",
-		"log.segment.delete.delay.ms": "60000", "min.insync.replicas": inSync, "default.replication.factor": strconv.Itoa(brokers),
+		"transaction.state.log.num.partitions": strconv.Itoa(brokers), // so that connectors have different coordinators
+		"log.segment.delete.delay.ms":          "60000", "min.insync.replicas": inSync, "default.replication.factor": strconv.Itoa(brokers),
 	}})
 	client, err := kgo.NewClient(kgo.SeedBrokers(k.Brokers()...), kgo.MetadataMinAge(10*time.Millisecond))
 	if err != nil {
