@@ -16,6 +16,7 @@ const (
 	ours        = "cdcd"
 	atLeastOnce = "cdcd-at-least-once"
 	oneCore     = "cdcd-one-core"
+	unpaced     = "cdcd-interval-0"
 	contracts   = "cdcd-contracts"
 	before      = "before" // the last release, or -binary
 	debezium    = "debezium"

@@ -25,8 +25,7 @@ const (
 // steady measures the latency and cost of rate single-row transactions per second.
 func (c *contest) steady(t *testing.T, name string, rate int, n network) benchmark {
 	t.Helper()
-	bounds := func() map[string]measures { return map[string]measures{onlyCommit: c.commitOnly(t, rate, n)} }
-	return benchmark{name: name, by: usesLZ4, bounds: bounds, run: func(e entrant, round int) measures {
+	measure := func(e entrant, round int) measures {
 		c.exec(t, "TRUNCATE steady")
 		j := job{name: c.newName(), table: "steady", network: n, lz4: true}
 		if round == 0 && e.by == ours {
@@ -56,6 +55,13 @@ func (c *contest) steady(t *testing.T, name string, rate int, n network) benchma
 			c.printTrace("its p99", p99, exchanges, n)
 		}
 		return m
+	}
+	return benchmark{name: name, by: usesLZ4, run: measure, bounds: func() map[string]measures {
+		bounds := map[string]measures{onlyCommit: c.commitOnly(t, rate, n)}
+		if rate >= 1000 && !slices.ContainsFunc(c.entrants, func(e entrant) bool { return e.by == unpaced }) { // only-commit has no pacing either
+			bounds[unpaced] = measure(entrant{unpaced, c.newContestant(t, unpaced)}, 1)
+		}
+		return bounds
 	}}
 }
 
