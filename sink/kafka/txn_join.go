@@ -101,6 +101,9 @@ func (t *Transactional) addAheadOfLeaders(in *interval, ps []*partition) bool {
 		case Classify(Coordinate, err) == Refresh:
 			t.coordinator.invalidate()
 			return false
+		case released && errors.Is(err, kafkago.ConcurrentTransactions):
+			t.addTimes.record(times.roundTrip + 2*times.write) // otherwise the estimate would stay too low
+			return false
 		case released, !errors.Is(err, kafkago.ConcurrentTransactions), retry.Sleep(ctx, backoff.Delay(n)) != nil:
 			return false
 		}

@@ -116,6 +116,19 @@ func TestJoin_AdditionFollowsCompletion(t *testing.T) {
 	})
 }
 
+func TestJoin_RejectionsRaiseEstimate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startDistant(t, 2, 20*time.Millisecond)
+		c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.AddPartitionsToTxn}, Err: kerr.ConcurrentTransactions, Count: 5})
+		for range 5 {
+			c.commit(t, writeTime)
+		}
+		if got := c.sink.estimateTimes().write; got != 2*writeTime {
+			t.Errorf("got %v, want %v", got, 2*writeTime)
+		}
+	})
+}
+
 // Two slow additions must not delay the next eight transactions.
 func TestWakeDelay_AllowsForSlowWritesOnlyIfIdle(t *testing.T) {
 	const ms = time.Millisecond
