@@ -21,7 +21,8 @@ import (
 // maxRepairRows limits the rows of one repair. A key has several rows if its columns are not unique.
 const maxRepairRows = 4 * repair.MaxKeys
 
-// maxRepairBytes limits its records, which can be many times as large as their rows. The other keys are retried.
+// maxRepairBytes ends a request that exceeds [repair.BatchKeys], because records can be many times as large as
+// their rows. The other keys are retried.
 const maxRepairBytes = 2 * maxChunkBytes
 
 // innoDBOption matches the engine in SHOW CREATE TABLE. Comments with options such as TABLESPACE may precede it.
@@ -138,7 +139,8 @@ func (j *repairJob) encodeKeys(ctx context.Context, uncommitted, committed *snap
 	published := map[int]bool{}
 	for n, k := range j.request.Keys {
 		var key pipeline.RepairKey
-		skip := j.encoded.Size() > maxRepairBytes || slices.ContainsFunc(j.indexes[n], func(i int) bool { return published[i] || !committed.EqualIn(uncommitted, i, j.compared) })
+		isFull := n >= repair.BatchKeys && j.encoded.Size() > maxRepairBytes
+		skip := isFull || slices.ContainsFunc(j.indexes[n], func(i int) bool { return published[i] || !committed.EqualIn(uncommitted, i, j.compared) })
 		if !skip {
 			key = pipeline.RepairKey{Rows: committed.Rows(j.indexes[n], j.output, meta), Record: k.Record}
 			lacksRecords := key.Rows == nil || j.output != event.ChangeTopicOnly // a contract's condition can exclude a row

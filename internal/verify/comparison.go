@@ -54,10 +54,15 @@ func (c *comparison) openSorter(suffix string, state any) (_ *spill.Sorter, resu
 // tableReader reads an output's rows. Their digests have the same [compare.Form] as those of the topicReader.
 // A row is valid only during the call that receives it.
 type tableReader interface {
+	rowComparer
 	estimateRows(ctx context.Context) (int64, error)
 	// readRange reads the range after a key, and returns its last key, or nil at the table's end.
 	readRange(ctx context.Context, after snapshot.Key, keepReadings bool, visit func(*row) error) (snapshot.Key, error)
 	readKeys(ctx context.Context, keys []rows.Key, visit func(*row) error) error
+}
+
+// rowComparer relates rows to records.
+type rowComparer interface {
 	// decodeValues returns the values of a row with readings in the form [compare.Decoded].
 	decodeValues(r *row) [2]uint64
 	// lookupKey returns the key of the record's row, or nil if it cannot be mapped to columns.
@@ -69,14 +74,19 @@ type tableReader interface {
 
 // topicReader reads an output's records. A record is valid only during the call that receives it.
 type topicReader interface {
-	startOffsets() topic.Offsets
-	endOffsets(ctx context.Context) (topic.Offsets, error)
-	offsetsAt(ctx context.Context, timestamp int64) (topic.Offsets, error)
+	offsetLister
 	read(ctx context.Context, from, to topic.Offsets, visit func(*record) error) error
 	// readAt skips the offsets whose records no longer exist.
 	readAt(ctx context.Context, partition int32, offsets []int64, visit func(*record) error) error
 	// decode changes the digest of a record to the form [compare.Decoded].
 	decode(ctx context.Context, r *record) error
+}
+
+// offsetLister returns an offset for each partition of a topic.
+type offsetLister interface {
+	startOffsets() topic.Offsets
+	endOffsets(ctx context.Context) (topic.Offsets, error)
+	offsetsAt(ctx context.Context, timestamp int64) (topic.Offsets, error)
 }
 
 // row is a row of the table, encoded as the connector would publish it.

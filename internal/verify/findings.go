@@ -25,7 +25,7 @@ type findingsState struct {
 type write struct {
 	class  decide.Class
 	lookup rows.Key
-	key    []byte // of the live record; nil if there is none
+	key    []byte // the live record's key; empty if there is none
 }
 
 func (w *write) append(b []byte) []byte {
@@ -33,53 +33,69 @@ func (w *write) append(b []byte) []byte {
 	return append(append(b, w.lookup...), w.key...)
 }
 
-// parse copies b, because the keys wait in a queue.
-func (w *write) parse(b []byte) {
+// parseWrite copies b, because the keys wait in a queue.
+func parseWrite(b []byte) *write {
 	b = bytes.Clone(b)
 	length, n := binary.Uvarint(b[1:])
-	w.class, w.lookup, w.key = decide.Class(b[0]), b[1+n:][:length], b[1+n:][length:]
+	return &write{decide.Class(b[0]), b[1+n:][:length], b[1+n:][length:]}
 }
 
-// openFindings returns the stored findings, or nil if there are none that belong to the scan. A key with an
-// alias can get records under another key, so such an output always needs the recheck.
-func (c *comparison) openFindings(state *findingsState) (*spill.Sorter, error) {
-	findings, found, err := c.openSorter(findingsSuffix, state)
-	if err == nil && found && c.scanned.stale && !c.scanned.Table.Aliases {
-		return findings, nil
+// openFindings returns an empty sorter unless an earlier pass has stored the findings of this scan. A key with
+// an alias can get records under another key, so such an output always needs the recheck.
+func (c *comparison) openFindings(followsPlan bool) (findings *spill.Sorter, state findingsState, err error) {
+	findings, _, err = c.openSorter(findingsSuffix, &state)
+	if err == nil && (!followsPlan || !c.scanned.stale || c.scanned.Table.Aliases) {
+		err = findings.Reset()
 	}
-	return nil, findings.Reset()
+	return findings, state, err
 }
 
-// sendWrites calls send for each finding with a write whose key has had no record since the scan. It returns
-// the other findings.
-func (c *comparison) sendWrites(ctx context.Context, findings *spill.Sorter, send func(*candidate, *write) error) (*spill.Sorter, error) {
+// sendWrites calls send for each finding with a write whose key has had no record since the scan. It first passes
+// the others to recheck, so that the deletes of old keys precede the new keys.
+func (c *comparison) sendWrites(ctx context.Context, findings *spill.Sorter, recheck func(*spill.Sorter) error, send func(*candidate, *write) error) error {
 	changed, position := newKeyFilter(findings.Len()), c.scanned.Topic.Position
 	err := c.catchUp(ctx, &position, func(r *record) error {
 		changed.add(r.key)
 		return nil
 	})
-	others := entryWriter{Sorter: c.newSorter()}
 	if err != nil {
-		return others.Sorter, err
+		return err
 	}
 	c.scanned.stale = false // the filter has the keys with further records
 	var finding candidate
-	var w write
-	return others.Sorter, c.merge(ctx, Repairing, func(entry []byte) error {
+	parseSendable := func(entry []byte) bool {
 		finding.parse(entry)
-		if finding.settled = finding.settled && !changed.mayContain(finding.key); !finding.settled || len(finding.write) == 0 {
-			return others.write(finding.append(others.buf[:0]))
+		finding.settled = finding.settled && !changed.mayContain(finding.key)
+		return finding.settled && len(finding.write) > 0
+	}
+	others := entryWriter{Sorter: c.newSorter()}
+	defer others.Close()
+	err = c.merge(ctx, Rechecking, func(entry []byte) error {
+		if parseSendable(entry) {
+			return nil
 		}
-		w.parse(finding.write)
-		return send(&finding, &w)
+		return others.write(finding.append(others.buf[:0]))
+	}, findings)
+	if err != nil {
+		return err
+	}
+	if err := recheck(others.Sorter); err != nil {
+		return err
+	}
+	return c.merge(ctx, Repairing, func(entry []byte) error {
+		if !parseSendable(entry) {
+			return nil
+		}
+		return send(&finding, parseWrite(finding.write))
 	}, findings)
 }
 
-// dropRepaired joins the findings with the records that follow position, and advances it. It returns those that
-// remain. As in the scan, a key is correct if such a record equals the row that was read.
-func (c *comparison) dropRepaired(ctx context.Context, findings *spill.Sorter, state findingsState, position *topic.Offsets) (*spill.Sorter, error) {
+// dropRepaired joins the findings with the records that follow position, and advances it. It passes those that
+// remain to recheck. As in the scan, a key is correct if such a record equals the row that was read.
+func (c *comparison) dropRepaired(ctx context.Context, findings *spill.Sorter, state findingsState, position *topic.Offsets, recheck func(*spill.Sorter) error) error {
 	entries, remaining := entryWriter{Sorter: c.newSorter()}, c.newSorter()
 	defer entries.Close()
+	defer remaining.Close()
 	filter := newKeyFilter(findings.Len())
 	var finding candidate
 	err := c.merge(ctx, Rechecking, func(entry []byte) error {
@@ -88,7 +104,7 @@ func (c *comparison) dropRepaired(ctx context.Context, findings *spill.Sorter, s
 		return entries.writeCandidate(&finding)
 	}, findings)
 	if err != nil {
-		return remaining, err
+		return err
 	}
 	err = c.catchUp(ctx, position, func(r *record) error {
 		if !r.affectsKey() || !filter.mayContain(r.key) {
@@ -97,9 +113,13 @@ func (c *comparison) dropRepaired(ctx context.Context, findings *spill.Sorter, s
 		return entries.writeRecord(r.key, &r.recordDigest)
 	})
 	if err != nil {
-		return remaining, err
+		return err
 	}
-	return remaining, c.join(ctx, joinInput{sorters: []*spill.Sorter{entries.Sorter}, ends: []topic.Offsets{state.End}, recheck: true}, remaining)
+	if err := c.join(ctx, joinInput{sorters: []*spill.Sorter{entries.Sorter}, ends: []topic.Offsets{state.End}, recheck: true}, remaining); err != nil {
+		return err
+	}
+	entries.Close() // releases its memory
+	return recheck(remaining)
 }
 
 // liveRecords returns the record that w replaces, without its value, or nil.

@@ -29,22 +29,23 @@ func storeAll(t *testing.T, c *comparison) (state findingsState) {
 	return state
 }
 
+type recheckFunc = func(*spill.Sorter) error
+
 // runLaterPass returns the outcomes of the findings that narrow leaves.
-func runLaterPass(t *testing.T, c comparison, narrow func(*comparison, *spill.Sorter, findingsState) (*spill.Sorter, error)) map[int]Outcome {
+func runLaterPass(t *testing.T, c comparison, narrow func(*comparison, *spill.Sorter, findingsState, recheckFunc) error) map[int]Outcome {
 	t.Helper()
 	candidates, err := c.findCandidates(t.Context())
 	check(t, err)
 	candidates.Close()
-	var state findingsState
-	findings, err := c.openFindings(&state)
+	findings, state, err := c.openFindings(true)
 	check(t, err)
 	defer findings.Close()
-	candidates, err = narrow(&c, findings, state)
-	check(t, err)
 	found := map[int]Outcome{}
-	check(t, c.recheck(t.Context(), candidates, &c.scanned.Topic.Position, func(o *observation) error {
-		found[int(o.lookup[0])] = new(circumstances).classify(o).outcome
-		return nil
+	check(t, narrow(&c, findings, state, func(remaining *spill.Sorter) error {
+		return c.recheck(t.Context(), remaining, &c.scanned.Topic.Position, func(o *observation) error {
+			found[int(o.lookup[0])] = new(circumstances).classify(o).outcome
+			return nil
+		})
 	}))
 	return found
 }
@@ -66,8 +67,11 @@ func TestFindings_RepairRereadsOnlyUndecidedKeys(t *testing.T) {
 	m.produce(modelRecord(superseded, m.newValue()), modelRecord(fixed, m.table[fixed]))
 	m.rowsRead = 0
 	var sent []rows.Key
-	found := runLaterPass(t, c, func(c *comparison, findings *spill.Sorter, _ findingsState) (*spill.Sorter, error) {
-		return c.sendWrites(t.Context(), findings, func(_ *candidate, w *write) error {
+	found := runLaterPass(t, c, func(c *comparison, findings *spill.Sorter, _ findingsState, recheck recheckFunc) error {
+		return c.sendWrites(t.Context(), findings, recheck, func(_ *candidate, w *write) error {
+			if m.rowsRead == 0 {
+				t.Error("a write precedes the recheck, which finds the deletes")
+			}
 			sent = append(sent, w.lookup) // as the queue does
 			return nil
 		})
@@ -82,8 +86,8 @@ func TestFindings_RepairRereadsOnlyUndecidedKeys(t *testing.T) {
 		}
 	}
 	m.rowsRead = 0
-	found = runLaterPass(t, c, func(c *comparison, findings *spill.Sorter, state findingsState) (*spill.Sorter, error) {
-		return c.dropRepaired(t.Context(), findings, state, &c.scanned.Topic.Position)
+	found = runLaterPass(t, c, func(c *comparison, findings *spill.Sorter, state findingsState, recheck recheckFunc) error {
+		return c.dropRepaired(t.Context(), findings, state, &c.scanned.Topic.Position, recheck)
 	})
 	if want := (map[int]Outcome{extra: Extra, superseded: Different, lost: Different, damaged: Different}); !maps.Equal(found, want) || m.rowsRead > 2*3 {
 		t.Errorf("the proof read %d rows and found %v, want %v", m.rowsRead, found, want)

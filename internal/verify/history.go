@@ -42,7 +42,7 @@ func (h *history) add(tag byte, body []byte) {
 	h.settled = !h.changed
 }
 
-// isStranded reports whether the key counts for scanState.Stranded.
+// isStranded reports whether scanState.Stranded includes the key.
 func (h *history) isStranded() bool {
 	return h.row.slots[0] != 0 && slices.ContainsFunc(h.last, func(r recordDigest) bool {
 		return holdsRow(r) && !slices.Contains(h.row.slots[:], compare.SlotOf(r.encoding, r.Partition))

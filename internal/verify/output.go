@@ -1,7 +1,6 @@
 package verify
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -14,7 +13,6 @@ import (
 	"cdcd/internal/verify/decide"
 	"cdcd/internal/verify/rows"
 	"cdcd/internal/verify/spill"
-	"cdcd/internal/verify/topic"
 )
 
 // sorterBytes is the buffer of each sorter. At most four are full at the same time.
@@ -36,12 +34,6 @@ type outputRun struct {
 
 	// These fields are set if a key without a row, or one with a row, has a value that the connector does not write.
 	unreadableExtra, unreadableRow bool
-}
-
-// pass describes one of the comparisons of an output. The zero value is the first, which plans the repair.
-type pass struct {
-	repairs *repairQueue // set in the second, which sends the findings instead of a result
-	proves  bool         // set in the third, which reports those that remain
 }
 
 // verifyOutput replaces the result if it succeeds. A later pass rechecks the same candidates.
@@ -92,7 +84,7 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 			r.result.situation.Found[decide.Stranded] = r.scanned.Stranded
 		}
 	}
-	if err := r.recheck(ctx, c, candidates); err != nil {
+	if err := r.addFindings(ctx, c, candidates); err != nil {
 		return err
 	}
 	r.addKeyless()
@@ -110,56 +102,6 @@ func (v *verifier) verifyOutput(ctx context.Context, output *compare.Output, res
 	}
 	*result = r.result
 	return nil
-}
-
-// recheck adds the findings among the scan's candidates.
-func (r *outputRun) recheck(ctx context.Context, c *comparison, candidates *spill.Sorter) error {
-	position := r.scanned.Topic.Position
-	report := func(o *observation) error { return r.addFinding(ctx, o) }
-	if r.Confirm == nil {
-		return c.recheck(ctx, candidates, &position, report)
-	}
-	if r.pass == (pass{}) {
-		return r.storeFindings(c, func() error { return c.recheck(ctx, candidates, &position, report) }, &position)
-	}
-	var state findingsState
-	findings, err := c.openFindings(&state)
-	if err != nil {
-		return err
-	}
-	if findings != nil {
-		defer findings.Close()
-		candidates.Close()
-		// No row may be read below, which would otherwise reveal DDL.
-		if err := r.table.CheckDefinition(ctx); err != nil {
-			return tableError{err}
-		}
-		if r.proves {
-			candidates, err = c.dropRepaired(ctx, findings, state, &position)
-		} else {
-			candidates, err = c.sendWrites(ctx, findings, func(finding *candidate, w *write) error {
-				r.unchecked++
-				return r.repairs.add(ctx, r.output, w.lookup, w.liveRecords(finding), w.class, true)
-			})
-		}
-		defer candidates.Close()
-	}
-	if err != nil {
-		return err
-	}
-	return c.recheck(ctx, candidates, &position, report)
-}
-
-// storeFindings stores the findings that recheck adds. It advances position.
-func (r *outputRun) storeFindings(c *comparison, recheck func() error, position *topic.Offsets) (err error) {
-	if r.findings.Sorter, _, err = c.openSorter(findingsSuffix, new(findingsState)); err != nil {
-		return err
-	}
-	defer r.findings.Close()
-	if err := cmp.Or(r.findings.Reset(), recheck()); err != nil || r.findings.Len() == 0 {
-		return err
-	}
-	return r.findings.Checkpoint(findingsState{*position})
 }
 
 // newComparison prepares the comparison of the open table and topic.
@@ -309,21 +251,6 @@ func (r *outputRun) addressFinding(ctx context.Context, o *observation, class de
 		r.result.situation.Unaddressable[class]++
 	}
 	return key, targets
-}
-
-// storeFinding omits the write if the key must be rechecked: a delete needs the old row, and a legacy connector
-// would delete the key of a row that has disappeared.
-func (r *outputRun) storeFinding(o *observation, w write, targets []*record) error {
-	if len(targets) == 1 {
-		w.key = targets[0].raw.Key
-	}
-	if o.row != nil && o.confirmed() {
-		o.before.row.values = o.scanValues
-	}
-	if w.lookup != nil && o.row != nil && (len(targets) == 0 || len(w.key) > 0) && !r.isLegacy() {
-		o.before.write = w.append(nil)
-	}
-	return r.findings.write(o.before.append(r.findings.buf[:0]))
 }
 
 // countFinding returns the number of findings like v so far. Retained keys count separately, so that

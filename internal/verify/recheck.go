@@ -102,7 +102,9 @@ func (r *round) observeAll(ctx context.Context, candidates *spill.Sorter) error 
 		}
 		o := &observation{}
 		o.before.parse(entry)
-		o.before.settled = o.before.settled && !(r.first && r.scanned.stale)
+		if r.first && r.scanned.stale {
+			o.before.settled = false
+		}
 		batch, previous = append(batch, o), append(previous[:0], entry...)
 		size += len(entry)
 		for _, last := range o.before.last {

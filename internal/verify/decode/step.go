@@ -53,7 +53,8 @@ func (d *Decoder) planStep(s *step, sel *selection, t *dataType, i int, m member
 	if i == len(sel.steps) {
 		sel.steps = append(sel.steps, step{})
 	}
-	s.label = append(sel.steps[i].label[:0], label...)
+	s.label = sel.steps[i].label[:0] // reuses the memory
+	s.label = append(s.label, label...)
 	sel.steps[i] = *s
 }
 

@@ -57,7 +57,7 @@ type Key struct {
 }
 
 // MaxSize returns an upper bound of the length of k in JSON.
-func (k *Key) MaxSize() int {
+func (k Key) MaxSize() int {
 	const (
 		keyText    = len(`{"tuples":[],"before":[],"keepsRecord":true},`)
 		recordText = len(`,"record":{"key":null,"partition":2147483647}`)

@@ -21,9 +21,10 @@ func AppendCanonicalJSON(dst, text []byte) []byte {
 		case c == '"':
 			plain := true // times and opaque values contain a colon
 			for ; n < len(text) && text[n] != '"'; n++ {
-				if text[n] == '\\' {
+				switch text[n] {
+				case '\\':
 					n, plain = n+1, false
-				} else if text[n] == ':' {
+				case ':':
 					plain = false
 				}
 			}

@@ -44,6 +44,7 @@ func (s *Sorter) loadCheckpoint() (state []byte, ok bool) {
 		return nil, false
 	}
 	s.parts, s.sampled = c.Parts, c.Sampled
+	s.findOversized()
 	for i := range s.parts {
 		p := &s.parts[i]
 		s.removeFile(&part{Alternate: !p.Alternate, index: i}) // from an interrupted compaction

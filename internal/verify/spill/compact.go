@@ -45,13 +45,18 @@ func (s *Sorter) Compact(ctx context.Context, state any) error {
 	}
 	s.removeFile(&old)
 	if p.index == 0 {
-		for i := range s.parts {
-			if s.parts[i].Count > p.Count+p.Count/partExcess+minExcess {
-				s.oversized = append(s.oversized, &s.parts[i])
-			}
-		}
+		s.findOversized()
 	}
 	return nil
+}
+
+func (s *Sorter) findOversized() {
+	sample := s.parts[0].Count
+	for i := range s.parts {
+		if s.parts[i].Count > sample+sample/partExcess+minExcess {
+			s.oversized = append(s.oversized, &s.parts[i])
+		}
+	}
 }
 
 // removeFile deletes a file that no checkpoint lists. After a failure, it is overwritten or expires.

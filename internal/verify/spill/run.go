@@ -15,8 +15,8 @@ const blockHeader = 4
 // part holds the spilled entries whose first byte is in one range. Its file is a sequence of sorted runs,
 // which consist of blocks.
 type part struct {
-	Ends  []int64 // of the runs
-	Count int64   // their entries
+	Ends  []int64 // the end of each run
+	Count int64   // the number of entries
 	// Alternate selects one of two file names, because a checkpoint needs the old file during a compaction.
 	Alternate bool
 

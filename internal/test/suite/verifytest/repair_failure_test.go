@@ -131,9 +131,9 @@ func TestRepair_KeepsKeyWhoseRowVanishes(t *testing.T) {
 func TestRepair_LimitsBytesOfLargeRecords(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, setup{})
-	f.createItems(450)
+	f.createItems(3 * repair.BatchKeys)
 	var labels []string
-	for i := range 100 { // its schema repeats them, so that a record has about 100 KB
+	for i := range 20 { // its schema repeats them, so that a record has over 20 KB
 		labels = append(labels, fmt.Sprintf("'%0250d'", i))
 	}
 	f.exec("ALTER TABLE items ADD label ENUM(" + strings.Join(labels, ",") + ")")
@@ -141,7 +141,7 @@ func TestRepair_LimitsBytesOfLargeRecords(t *testing.T) {
 	f.start()
 	f.execUnlogged("UPDATE items SET n = 1")
 	f.verify("--repair", "--yes").want(0)
-	if requests := strings.Count(f.Log.String(), "repaired keys"); requests != 2 {
-		t.Errorf("45 MB of records took %d requests, want 2", requests)
+	if requests := strings.Count(f.Log.String(), "repaired keys"); requests != 3 {
+		t.Errorf("got %d requests, want one for 1,000 keys and two for the other 40 MB", requests)
 	}
 }
