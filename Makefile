@@ -166,7 +166,7 @@ fmt: ## format the Go and Python files
 BENCH ?=
 contest = cd internal/test/suite/bench && $(GO) test -run='^TestContest$$' -count=1 -timeout=4h -args $1 $(BENCH)
 
-bench: fetch ## benchmark cdcd against Debezium and a baseline program, in two hours (BENCH=-scale=0.01 for a trial)
+bench: fetch ## benchmark cdcd against Debezium and a baseline program, in three hours (BENCH=-scale=0.01 for a trial)
 	$(call contest,-scale=1 -only='txn|sparse|Snapshot|Verify|Rewrite|Network|Steady|Start|Idle|Archive|Replicated|count=500')
 
 bench-quick: fetch ## benchmark only cdcd, by stage and end to end, in two minutes

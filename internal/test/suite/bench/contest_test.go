@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
@@ -18,6 +19,7 @@ import (
 var (
 	scale   = flag.Float64("scale", 0, "factor for the size of each workload, at least 0.001; 0 runs a smoke test with -only or CDCD_TEST_ALL")
 	rounds  = flag.Int("rounds", 6, "number of measured rounds; benchstat needs six")
+	starts  = flag.Int("starts", 10, "number of measured rounds of the steady loads on three brokers")
 	only    = flag.String("only", "", "regular expression that selects the benchmarks")
 	names   = flag.String("by", strings.Join([]string{ours, contracts, debezium, tuned, exactlyOnce, plain, debeziumServer, tunedServer}, ","), "comma-separated contestants")
 	mariadb = flag.Bool("mariadb", false, "use MariaDB instead of MySQL; only for Tables, and without Debezium")
@@ -28,7 +30,7 @@ var (
 // TestContest runs the benchmarks sequentially, so that each backlog is at the end of the binlog.
 func TestContest(t *testing.T) {
 	if *scale == 0 {
-		*scale, *rounds, *names = 0.001, 0, ours+","+plain
+		*scale, *rounds, *starts, *names = 0.001, 0, 0, ours+","+plain
 		if *only == "" {
 			daemontest.SkipUnlessEverything(t)
 		}
@@ -62,8 +64,9 @@ func TestContest(t *testing.T) {
 
 // benchmark is one workload.
 type benchmark struct {
-	name string
-	by   func(string) bool // selects the contestants by name; nil selects all
+	name   string
+	by     func(string) bool // selects the contestants by name; nil selects all
+	rounds int               // replaces -rounds unless it is 0
 	// run measures one contestant once. Round 0 is the warm-up, whose result is discarded.
 	run func(e entrant, round int) measures
 	// bounds, which may be nil, is called after each run of cdcd.
@@ -161,7 +164,7 @@ func (c *contest) selectEntrants(by func(string) bool) []entrant {
 // run runs the selected benchmarks of a group that shares one warm-up round.
 func (c *contest) run(group ...benchmark) {
 	for i, b := range slices.DeleteFunc(group, func(b benchmark) bool { return !c.selected(b.name) }) {
-		for round := firstRound(i); round <= *rounds; round++ {
+		for round := firstRound(i); round <= cmp.Or(b.rounds, *rounds); round++ {
 			c.runRound(b, round)
 		}
 	}

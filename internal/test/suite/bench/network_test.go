@@ -65,6 +65,10 @@ func (c *contest) runReplicated(t *testing.T) {
 	for _, rate := range []int{100, 5} {
 		for _, n := range []network{near, far} {
 			b := c.steady(t, fmt.Sprintf("Replicated/rate=%d/kafka=%s", rate, n.kafka), rate, n)
+			b.rounds = *starts
+			if rate != 100 || n != near { // one load suffices to show the price of transactions
+				b.by = func(by string) bool { return usesLZ4(by) && by != tuned }
+			}
 			if c.selected(b.name) {
 				loads = append(loads, b)
 			}

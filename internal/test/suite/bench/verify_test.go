@@ -22,41 +22,44 @@ const (
 
 // largeTable is a table like orders. Its rows are not in the binlog.
 type largeTable struct {
-	name string
-	rows int
+	name   string
+	rows   int
+	exists bool
 }
 
 // runVerifications measures verifications and full rewrites, each beside the snapshot of its table.
 func (c *contest) runVerifications(t *testing.T) {
 	t.Helper()
-	million, tenMillion := &largeTable{name: "million"}, &largeTable{name: "tenmillion"}
+	million, tenMillion := &largeTable{name: "million", rows: scaled(1e6)}, &largeTable{name: "tenmillion", rows: scaled(1e7)}
 	var group []benchmark
-	add := func(name string, table *largeTable, rows int, props map[string]string, measure func(*testing.T, *mirror) measures) {
+	add := func(name string, table *largeTable, props map[string]string, measure func(*testing.T, *mirror) measures, rounds int) {
 		if !c.selected(name) {
 			return
 		}
-		c.fill(t, table, scaled(rows))
-		group = append(group, c.withMirror(t, name, table, props, measure))
+		c.fill(t, table)
+		b := c.withMirror(t, name, table, props, measure)
+		b.rounds = rounds
+		group = append(group, b)
 	}
-	add("Verify/format=json", million, 1e6, nil, measureVerification)
-	add("Verify/format=avro", million, 1e6, c.avro(), measureVerification)
-	add("Rewrite/format=json", million, 1e6, nil, measureRewrite)
-	add("Rewrite/format=avro", million, 1e6, c.avro(), measureRewrite)
-	add("Verify/records=10", million, 1e6, nil, measureHistory)
-	add("Verify/rows=10M", tenMillion, 1e7, nil, measureVerification)
+	add("Verify/format=json", million, nil, measureBoth, 0)
+	add("Verify/format=avro", million, c.avro(), measureBoth, 0)
+	add("Verify/rows=10M", tenMillion, nil, measureVerification, 0)
+	add("Rewrite/format=json", million, nil, measureRewrite, 0)
+	add("Rewrite/format=avro", million, c.avro(), measureRewrite, 0)
+	add("Verify/records=10", million, nil, measureHistory, min(*rounds, 1)) // the size of the files hardly varies
 	c.run(group...)
 	c.exec(t, "DROP TABLE IF EXISTS million, tenmillion")
 }
 
 // fill creates a large table unless it exists.
-func (r *rig) fill(t *testing.T, table *largeTable, rows int) {
+func (r *rig) fill(t *testing.T, table *largeTable) {
 	t.Helper()
-	if table.rows > 0 {
+	if table.exists {
 		return
 	}
-	table.rows = rows
+	table.exists = true
 	r.exec(t, "SET sql_log_bin = 0", "RENAME TABLE orders TO small", "CREATE TABLE orders LIKE small")
-	r.insertOrders(t, rows)
+	r.insertOrders(t, table.rows)
 	r.exec(t, "RENAME TABLE orders TO "+table.name+", small TO orders", "ANALYZE TABLE "+table.name, "SET sql_log_bin = 1")
 }
 
@@ -86,6 +89,7 @@ func (r *rig) withMirror(t *testing.T, name string, table *largeTable, props map
 	t.Helper()
 	var last *mirror
 	run := func(e entrant, _ int) measures {
+		r.exec(t, "FLUSH BINARY LOGS", "PURGE BINARY LOGS BEFORE NOW() + INTERVAL 1 DAY") // they may be in memory
 		j := job{name: r.newName(), table: table.name, snapshot: true, lz4: true, props: map[string]string{"cdcd.repair.max.writes": fmt.Sprint(table.rows)}}
 		maps.Copy(j.props, props)
 		m := &mirror{rig: r, daemon: e.contestant.(cdcd).newDaemon(t, r, j), job: j, rows: table.rows}
@@ -100,10 +104,15 @@ func (r *rig) withMirror(t *testing.T, name string, table *largeTable, props map
 	}}
 }
 
-// measureVerification measures a verification in the node, and then the command.
 func measureVerification(t *testing.T, m *mirror) measures {
 	t.Helper()
-	inNode := m.verify(t, `{}`, repair.Equal)
+	return m.verify(t, `{}`, repair.Equal)
+}
+
+// measureBoth measures a verification in the node, and then the command.
+func measureBoth(t *testing.T, m *mirror) measures {
+	t.Helper()
+	inNode := measureVerification(t, m)
 	used, began := m.used()+childrenCPU(t), time.Now()
 	if out, err := m.CommandWithin(runTimeout, "verify", "--work-dir", t.TempDir()); err != nil {
 		t.Fatalf("cdcd verify: %v\n%s", err, out)
@@ -122,7 +131,7 @@ func measureHistory(t *testing.T, m *mirror) measures {
 	}
 	m.Until(runTimeout, "the last update", func() bool { return m.Metric("cdcd_records_total") >= float64(10*m.rows) })
 	m.kafka.Settle(t)
-	return m.verify(t, `{}`, repair.Equal)
+	return measureVerification(t, m)
 }
 
 // measureRewrite measures a verification that finds every row different, with its repair and its proof.
