@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -96,12 +97,21 @@ func (r *rig) withMirror(t *testing.T, name string, table *largeTable, props map
 		m.bounds, last = map[string]measures{asSnapshot: r.publish(t, m.daemon, j, m.rows, nil)}, m
 		defer r.kafka.DeleteTopics(t, j.topic())
 		defer m.stop()
+		m.awaitBinlogEnd()
 		return measure(t, m)
 	}
 	return benchmark{name: name, by: oneOf(ours, before), run: run, bounds: func() map[string]measures {
 		last.bounds[onlyRead] = throughput(table.rows, r.read(t, job{}, table.rows, selectCommands(table.name)))
 		return last.bounds
 	}}
+}
+
+// awaitBinlogEnd can take a heartbeat period, because the new binlog file has no transaction.
+func (m *mirror) awaitBinlogEnd() {
+	m.Until(runTimeout, "the connector has read the binlog", func() bool {
+		_, body := m.Post("/connectors/"+m.job.name+"/barrier", `{"wait":true}`)
+		return strings.Contains(body, `"reached":true`)
+	})
 }
 
 func measureVerification(t *testing.T, m *mirror) measures {
