@@ -22,10 +22,11 @@ func (r *outputRun) addFindings(ctx context.Context, c *comparison, candidates *
 		return recheck(candidates)
 	}
 	findings, state, err := c.openFindings(r.pass != pass{})
+	if err != nil {
+		return err
+	}
 	defer findings.Close()
 	switch {
-	case err != nil:
-		return err
 	case r.pass == pass{}:
 		r.findings.Sorter = findings
 		if err := recheck(candidates); err != nil || findings.Len() == 0 {
