@@ -354,7 +354,10 @@ func TestCascade_XABranchAcrossRestart(t *testing.T) {
 	}
 	r.awaitCommit(name)
 	r.Kill()
+	logged := len(r.Log.String())
 	r.start()
+	// A barrier does not wait for the branches that are reread, whose mark could then follow the verification's start.
+	r.Until(time.Minute, "the reread branch is marked", func() bool { return strings.Contains(r.Log.String()[logged:], `"outputs":["`+r.db+`.c_p"]`) })
 	r.awaitCommit(name)
 	r.verify("--marked").want(verify.ExitEqual)
 	r.AwaitMarks(name)
