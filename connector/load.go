@@ -141,7 +141,9 @@ func (s *session) initialStartPoint(ctx context.Context, history []*schema.Table
 	if !reached.IsZero() {
 		b.state.Position, b.loadedAt = definitions.Binlog.Start, reached
 	}
-	b.ledger.FindHelpers()
+	if err := b.ledger.FindHelpers(); err != nil {
+		return nil, err
+	}
 	if requested.IsZero() && s.cfg.Snapshot.EverCopies() {
 		if err = s.startSnapshot(ctx, b); err == nil {
 			err = definitions.MoveTo(ctx, b.state.Position, b.snapshot.otherDDL)

@@ -39,9 +39,8 @@ func (c *connector) openLedger() (err error) {
 	if h.ledger, err = ledger.Open(cfg, h.tracker.Versions(), event.Position{}, event.Position{}); err != nil {
 		return err
 	}
-	h.ledger.FindHelpers()
 	c.hidden = h
-	return nil
+	return h.ledger.FindHelpers()
 }
 
 // addHiddenStop completes the findings of a statement at which the connector stops to keep data hidden.

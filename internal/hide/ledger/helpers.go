@@ -13,13 +13,14 @@ import (
 )
 
 // FindHelpers makes the filter omit the helpers among newly loaded tables, before [Ledger.Start].
-func (l *Ledger) FindHelpers() {
-	l.startHelpers(l.listTables(), true)
+func (l *Ledger) FindHelpers() error {
+	err := l.startHelpers(l.listTables(), true)
 	l.refresh()
+	return err
 }
 
 // startHelpers classifies the existing tables, and applies the configuration to the known helpers.
-func (l *Ledger) startHelpers(ids []schema.ID, loaded bool) {
+func (l *Ledger) startHelpers(ids []schema.ID, loaded bool) (err error) {
 	for _, id := range ids {
 		old, t := l.links.record(id), l.cfg.Tracker.Table(id)
 		if !hide.MayBeHelper(id) || (old.Ordinary && (!loaded || haveSameNames(l.known[id], t))) {
@@ -29,7 +30,9 @@ func (l *Ledger) startHelpers(ids []schema.ID, loaded bool) {
 		if originals == nil {
 			gone := hide.FindOriginals(id, slices.Collect(maps.Keys(l.removed)))
 			gone = slices.DeleteFunc(gone, func(o schema.ID) bool { return !resembles(l.removed[o], t) })
-			originals = slices.Concat(hide.FindOriginals(id, ids), gone)
+			if originals, err = l.findOriginals(id, slices.Concat(ids, gone)); err != nil {
+				return err
+			}
 		}
 		switch withheld := l.classify(id, originals); {
 		case withheld && !old.Withheld:
@@ -46,6 +49,7 @@ func (l *Ledger) startHelpers(ids []schema.ID, loaded bool) {
 		}
 		l.inheritNames(id)
 	}
+	return nil
 }
 
 // classifySupplied finds the helpers whose creation is not in the binlog, before the reader captures their rows.
@@ -63,15 +67,13 @@ func (l *Ledger) classifySupplied() error {
 
 // classifyNew decides whether a name that is about to get a table is that of a helper. source is the
 // table that is renamed or copied, or zero. The tracker may not know it.
-func (l *Ledger) classifyNew(id, source schema.ID) (err error) {
+func (l *Ledger) classifyNew(id, source schema.ID) error {
 	if !hide.MayBeHelper(id) {
 		return nil
 	}
-	originals := sortIDs(hide.FindOriginals(id, append(l.listTables(), source)))
-	if originals == nil {
-		if originals, err = l.findUnseen(id); err != nil {
-			return err
-		}
+	originals, err := l.findOriginals(id, append(l.listTables(), source))
+	if err != nil {
+		return err
 	}
 	if l.classify(id, originals) {
 		l.cfg.Logger.Info("the helper table of an online schema change is not published", zap.Stringer("table", id), zap.Stringers("originals", originals))
@@ -79,8 +81,12 @@ func (l *Ledger) classifyNew(id, source schema.ID) (err error) {
 	return nil
 }
 
-// findUnseen returns the originals of a helper that may exist although the tracker lacks them.
-func (l *Ledger) findUnseen(id schema.ID) (originals []schema.ID, err error) {
+// findOriginals returns the originals of a helper among tables, or else those that may exist although the
+// tracker lacks them.
+func (l *Ledger) findOriginals(id schema.ID, tables []schema.ID) (originals []schema.ID, err error) {
+	if originals = hide.FindOriginals(id, tables); originals != nil {
+		return sortIDs(originals), nil
+	}
 	for _, name := range helper.Originals(id.Name) {
 		// A dump restores a helper before its original, and the account may not see an excluded table.
 		o := schema.ID{Database: id.Database, Name: name}

@@ -156,7 +156,9 @@ const maxVacated = 10_000
 func (l *Ledger) Start(loaded bool) error {
 	ids := l.listTables()
 	l.endUnprotected()
-	l.startHelpers(ids, loaded)
+	if err := l.startHelpers(ids, loaded); err != nil {
+		return err
+	}
 	if err := l.classifySupplied(); err != nil {
 		return err
 	}

@@ -80,6 +80,7 @@ func (s *stream) start(loaded []*schema.Table) (err error) {
 	}
 	cfg.View, cfg.Report = s.cfg.Filter.Lineage(), func(notices []string) { s.notices = notices }
 	cfg.IsVisible = func(id schema.ID) bool { return id.Name != "invisible" }
+	cfg.IsPending = func(id schema.ID) (bool, error) { return id.Name == "pending", nil }
 	cfg.Mark = func(id schema.ID, reason mark.Reason, _ string) {
 		s.marks = append(s.marks, id.Name+" "+string(reason))
 	}
@@ -370,6 +371,8 @@ func TestLedger(t *testing.T) {
 
 		{"level 4, half swapped", exclude, []string{like, "DROP TABLE c", "unread RENAME TABLE _c_new TO c", "unread " + rename, "load !! s.c.x"}, 0, ""},
 		{"level 4, orphan", exclude, []string{helper, "DROP TABLE c", "restart => "}, 0, ""},
+		{"level 4, invisible original", `table.exclude.list=s\.invisible`, []string{"CREATE TABLE _invisible_new (id INT)", "restart => c(name,ssn)"}, 0, ""},
+		{"level 4, pending original", `column.exclude.list=s\.pending\.ssn`, []string{"CREATE TABLE _pending_new (id INT, ssn TEXT)", "restart => c(name,ssn)"}, 0, ""},
 		{"level 4, unknown", `column.exclude.list=s\.d\.ssn`, []string{"CREATE TABLE d (FROBNICATE)", "RENAME TABLE d TO e !! finalize"}, 0, ""},
 		{"level 4", exclude, []string{helper, "restart => c(name)", cutOver, rename + " !! finalize", "finalize => c(name)"}, 1, ""},
 		{"level 4, helper", exclude, []string{helper, "ALTER TABLE _c_new CHANGE ssn x TEXT !! Add s.c.x", "edit " + exclude + `,s\.c\.x`, "restart", cutOver + " => c(name)"}, 0, ""},

@@ -83,10 +83,10 @@ func (l *Ledger) moveTo(history []*schema.Table) error {
 		return err
 	}
 	l.rememberHistory(history)
-	l.startHelpers(l.listTables(), false)
+	err := l.startHelpers(l.listTables(), false)
 	l.links.stale = true
 	l.refresh()
-	return nil
+	return err
 }
 
 func newestVersion(history []*schema.Table) schema.Version {
