@@ -52,7 +52,7 @@ func (a *alteration) keepsRows(clauses []string) bool {
 		return slices.ContainsFunc(clauses, func(clause string) bool { return findMethod(clause) == m })
 	}
 	hasColumn := func(matches func(schema.Column) bool) bool { return slices.ContainsFunc(a.before.Columns, matches) }
-	isCopied := has(copies) || (!has(forbidsCopy) && (has(mayCopy) || a.mayAlwaysCopy()))
+	isCopied := has(copies) || (!has(forbidsCopy) && (has(mayCopy) || a.mayAlwaysCopy(clauses)))
 	switch {
 	case has(unlisted), a.before.Engine != a.after.Engine:
 		return false
@@ -69,7 +69,7 @@ func (a *alteration) keepsRows(clauses []string) bool {
 const maxIndexBytes = 3072
 
 // mayAlwaysCopy reports whether the server may copy the table for clauses that are otherwise in place.
-func (a *alteration) mayAlwaysCopy() bool {
+func (a *alteration) mayAlwaysCopy(clauses []string) bool {
 	isHashed := func(ix schema.Index) bool {
 		var length int64
 		for _, name := range ix.Columns {
@@ -88,7 +88,9 @@ func (a *alteration) mayAlwaysCopy() bool {
 		}
 		return names
 	}
-	return a.before.Engine != "" || !slices.Equal(a.before.Key, a.after.Key) || !slices.Equal(listFunctional(a.before), listFunctional(a.after)) ||
+	functional := listFunctional(a.before)
+	mayReplace := functional != nil && slices.Contains(clauses, "DROP INDEX") && slices.Contains(clauses, "ADD INDEX") // under the same name
+	return a.before.Engine != "" || !slices.Equal(a.before.Key, a.after.Key) || mayReplace || !slices.Equal(functional, listFunctional(a.after)) ||
 		(a.flavor == schema.FlavorMariaDB && slices.ContainsFunc(a.before.Indexes, isHashed))
 }
 

@@ -49,7 +49,7 @@ func TestDetector_Unverified(t *testing.T) {
 	f("REPAIR LOCAL TABLE t, d.u EXTENDED", "t:unverified u:unverified")
 	f("ALTER TABLE g ADD x INT; CREATE INDEX i ON g (s) ALGORITHM COPY; OPTIMIZE TABLE g; ALTER TABLE m ADD INDEX (b)", "g:unverified g:unverified g:unverified m:unverified")
 	f("CREATE FULLTEXT INDEX i ON g (s)", "g:unverified")
-	f("ALTER TABLE g ADD INDEX i ((s + 1)); DROP INDEX i ON g", "g:unverified g:unverified")
+	f("ALTER TABLE g ADD INDEX i ((s + 1)); ALTER TABLE g DROP INDEX i, ADD INDEX i ((s + 2)); DROP INDEX i ON g", "g:unverified g:unverified g:unverified")
 	f("ALTER TABLE g ADD UNIQUE (h), ALGORITHM=INPLACE; ALTER TABLE g COMMENT 'x'", "g:unverified")
 	f("ALTER TABLE t ADD x INT; ALTER TABLE t DROP a", "t:unverified",
 		"transforms", "p", "transforms.p.type", "io.debezium.transforms.partitions.PartitionRouting",
