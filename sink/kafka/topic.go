@@ -82,6 +82,7 @@ func (k *Kafka) lookupTopic(ctx context.Context, name string) (*topic, error) {
 	for n := 1; ; n++ {
 		t, err := k.lookupTopicOnce(ctx, name)
 		if err == nil {
+			k.noteLookup(n)
 			return t, nil
 		}
 		if ctx.Err() != nil {
@@ -301,6 +302,14 @@ func (k *Kafka) reportLookupError(name string, err error) Class {
 		k.reportFailure(Failure{Op: "topic", Broker: anyBroker, Topic: name, Partition: -1, Class: class, Err: err})
 	}
 	return class
+}
+
+// noteLookup ends the failure that the earlier attempts of a successful lookup have reported, because no record may
+// follow whose delivery would.
+func (k *Kafka) noteLookup(attempts int) {
+	if attempts > 1 {
+		k.markReachable()
+	}
 }
 
 // bindContext returns a child of ctx that is also canceled when the sink stops.

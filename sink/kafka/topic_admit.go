@@ -63,9 +63,7 @@ func (w *watch) topicExists(ctx context.Context, r mark.TopicRequest) (exists bo
 		resp, err := w.k.client.fetchMetadata(ctx, []string{r.Topic})
 		switch {
 		case err == nil:
-			if n > 1 { // no record may follow whose delivery would end the reported failure
-				w.k.markReachable()
-			}
+			w.k.noteLookup(n)
 			return !errors.Is(codeError(resp.Topics[0].ErrorCode), kafkago.UnknownTopicOrPartition), nil
 		case ctx.Err() != nil:
 			return false, context.Cause(ctx)
