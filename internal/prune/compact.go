@@ -1,6 +1,7 @@
 package prune
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 
@@ -14,6 +15,7 @@ const (
 	minVersions = 64  // fewer versions are not worth a checkpoint or a deletion
 	maxSettings = 32  // the entries with lists, and those with contracts, that remain below the floor
 	maxDropped  = 256 // the dropped, captured tables that remain below the floor
+	maxRenames  = 256 // the renames that remain for the lookup of a row
 )
 
 // Floor returns the version up to which a history was pruned, or 0.
@@ -35,7 +37,9 @@ func compact(history, later []*schema.Table, captured func(schema.ID) bool) (kep
 	s := newSelection(history)
 	s.keep[floor] = true
 	s.keepCurrent()
-	s.keepLineages(s.selectPublished(later, captured))
+	published := s.selectPublished(later, captured)
+	s.keepRenames(maps.Clone(published))
+	s.keepLineages(published)
 	s.keepRemovals()
 	deleted := 0
 	for _, t := range history {
@@ -56,12 +60,18 @@ func compact(history, later []*schema.Table, captured func(schema.ID) bool) (kep
 type selection struct {
 	history []*schema.Table
 	newest  map[schema.ID]*schema.Table
-	first   map[schema.ID]*schema.Table // the first entry in which each name exists
+	first   map[schema.ID]*schema.Table  // the first entry in which each name exists
+	removed map[schema.Version]schema.ID // the name that each version dropped or renamed
 	keep    map[schema.Version]bool
 }
 
 func newSelection(history []*schema.Table) selection {
-	s := selection{history, map[schema.ID]*schema.Table{}, map[schema.ID]*schema.Table{}, map[schema.Version]bool{}}
+	s := selection{history, map[schema.ID]*schema.Table{}, map[schema.ID]*schema.Table{}, map[schema.Version]schema.ID{}, map[schema.Version]bool{}}
+	for _, t := range slices.Backward(history) {
+		if t.Dropped {
+			s.removed[t.Version] = t.ID
+		}
+	}
 	for _, t := range history {
 		if t.From != "" {
 			continue
@@ -115,14 +125,24 @@ func (s selection) selectPublished(later []*schema.Table, captured func(schema.I
 	return published
 }
 
+// keepRenames keeps the newest rename between each two names that lead to one of the tables. A lookup reports the
+// topics of these names.
+func (s selection) keepRenames(tables map[schema.ID]bool) {
+	kept := map[schema.Rename]bool{}
+	for _, t := range slices.Backward(s.history) {
+		source, renamed := s.removed[t.Version]
+		if r := (schema.Rename{From: source, To: t.ID}); renamed && !t.Dropped && tables[t.ID] && !kept[r] && len(kept) < maxRenames {
+			kept[r], tables[source], s.keep[t.Version] = true, true, true
+		}
+	}
+}
+
 // keepLineages keeps the entries that marks and verifications read: the first one, the last
 // definition before each change of the columns, and the same for the former name.
 func (s selection) keepLineages(tables map[schema.ID]bool) {
-	removed, firstDefined := map[schema.Version]schema.ID{}, map[schema.ID]*schema.Table{}
+	firstDefined := map[schema.ID]*schema.Table{}
 	for _, t := range slices.Backward(s.history) {
-		if t.Dropped {
-			removed[t.Version] = t.ID
-		} else {
+		if !t.Dropped {
 			firstDefined[t.ID] = t
 		}
 	}
@@ -139,7 +159,7 @@ func (s selection) keepLineages(tables map[schema.ID]bool) {
 		if needed {
 			s.keep[t.Version] = true
 		}
-		if former, renamed := removed[t.Version]; renamed && firstDefined[t.ID] == t {
+		if former, renamed := s.removed[t.Version]; renamed && firstDefined[t.ID] == t {
 			tables[former], next[former] = true, nil
 		}
 	}

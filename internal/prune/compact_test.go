@@ -83,6 +83,20 @@ func TestCompact_KeepsLineageOfCapturedTable(t *testing.T) {
 	}
 }
 
+func TestCompact_KeepsNewestRenamesOfReplacements(t *testing.T) {
+	b := newBuilder()
+	b.run("CREATE TABLE t (a INT); CREATE TABLE a LIKE t; RENAME TABLE a TO b; DROP TABLE t; RENAME TABLE b TO t")
+	b.run("CREATE TABLE b LIKE t; DROP TABLE t; RENAME TABLE b TO t; ALTER TABLE t COMMENT '9'")
+	b.churn(minVersions)
+	var got []string
+	for _, e := range compact(b.history, nil, func(id schema.ID) bool { return id.Name == "t" }) {
+		got = append(got, fmt.Sprint(e.ID.Name, ":", e.Version))
+	}
+	if want := "[t:1 pruned:2 a:3 b:3 b:8 t:8 t:9 s135:137]"; fmt.Sprint(got) != want {
+		t.Errorf("got %v, want %s", got, want)
+	}
+}
+
 func TestCompact_BoundsDroppedTablesAndSettings(t *testing.T) {
 	b := newBuilder()
 	for range maxDropped + 10 {

@@ -78,7 +78,11 @@ func (r *keyRun) findOldValues(ctx context.Context, marks []mark.Mark) error {
 
 // checkFormerTopics doubts the erasure if a rename has left records of the table behind.
 func (r *keyRun) checkFormerTopics(ctx context.Context, e *residue) error {
-	for _, name := range r.output.FormerTopics() {
+	topics, rekeyed := r.output.ListFormers()
+	for _, id := range rekeyed {
+		e.doubt("the keys of the table's former name " + id.String() + " were not searched; they remain unless you rebuilt the topic after the rename")
+	}
+	for _, name := range topics {
 		info, err := r.Topics.Describe(ctx, name)
 		switch {
 		case errors.Is(err, kafka.ErrMissingTopic):

@@ -86,7 +86,7 @@ func (r *keyRun) inspect(ctx context.Context) error {
 	}
 	for n := 1; n <= maxRounds; n++ {
 		previous, total := r.row, r.found.Total
-		if err := cmp.Or(r.lookup.sendBarrier(ctx, true), r.readRecords(ctx), r.readRow(ctx)); err != nil {
+		if err := r.readAfterBarrier(ctx); err != nil {
 			return err
 		}
 		r.settled = n > minRounds && r.found.Total == total && r.row.exists == previous.exists && r.row.values == previous.values
@@ -98,6 +98,17 @@ func (r *keyRun) inspect(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// readAfterBarrier waits for the connector, and then reads the records and the row.
+func (r *keyRun) readAfterBarrier(ctx context.Context) error {
+	if err := r.lookup.sendBarrier(ctx, true); err != nil {
+		return err
+	}
+	if err := r.readRecords(ctx); err != nil {
+		return err
+	}
+	return r.readRow(ctx)
 }
 
 // visitRow calls visit if the row exists.
@@ -157,7 +168,10 @@ func (r *keyRun) readRecords(ctx context.Context) error {
 		return err
 	}
 	if len(end) != count { // the topic was just created, or has grown
-		if err := cmp.Or(r.topic.refreshInfo(ctx), r.locate(ctx)); err != nil || r.target == nil {
+		if err := r.topic.refreshInfo(ctx); err != nil {
+			return err
+		}
+		if err := r.locate(ctx); err != nil || r.target == nil {
 			return err
 		}
 		r.found.Records, r.found.Total, *h = nil, 0, keyHistory{}

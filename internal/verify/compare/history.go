@@ -17,7 +17,7 @@ type history struct {
 type lineage struct {
 	versions    []*schema.Table // newest first
 	formerNames []schema.ID     // newest first
-	// sourceNames also has the names of the tables that replaced an earlier one. They may repeat.
+	// sourceNames also has all earlier names of the tables that replaced an earlier one.
 	sourceNames []schema.ID
 }
 
@@ -36,13 +36,9 @@ func indexHistory(tables []*schema.Table) history {
 // lineage follows a table back through renames. A table that replaced another one, as in an online
 // schema change, continues the past of the replaced table, whose topic it uses.
 func (h history) lineage(id schema.ID) (l lineage) {
+	l.sourceNames = h.listSources(id)
 	for versions := h.versions[id]; len(versions) > 0; {
 		l.versions = append(l.versions, versions...)
-		for _, t := range versions {
-			if source, renamed := h.removed[t.Version]; renamed {
-				l.sourceNames = append(l.sourceNames, source)
-			}
-		}
 		first := versions[len(versions)-1].Version
 		former, renamed := h.removed[first]
 		if !renamed {
@@ -52,4 +48,26 @@ func (h history) lineage(id schema.ID) (l lineage) {
 		versions = slices.DeleteFunc(slices.Clone(h.versions[former]), func(t *schema.Table) bool { return t.Version >= first })
 	}
 	return l
+}
+
+// listSources returns the names from which a sequence of renames leads to id.
+func (h history) listSources(id schema.ID) (sources []schema.ID) {
+	searched := map[schema.ID]schema.Version{} // the renames below these versions are followed
+	var follow func(schema.ID, schema.Version)
+	follow = func(name schema.ID, below schema.Version) {
+		from := searched[name]
+		searched[name] = max(from, below)
+		for _, t := range h.versions[name] {
+			if source, renamed := h.removed[t.Version]; renamed && t.Version >= from && t.Version < below {
+				if searched[source] == 0 {
+					sources = append(sources, source)
+				}
+				follow(source, t.Version)
+			}
+		}
+	}
+	if versions := h.versions[id]; len(versions) > 0 {
+		follow(id, versions[0].Version+1)
+	}
+	return sources
 }

@@ -154,16 +154,20 @@ func (o *Output) IsKeyColumn(column int) bool {
 	return slices.ContainsFunc(o.Key, func(f rows.KeyField) bool { return f.Column == column })
 }
 
-// FormerTopics returns the other topics that the output would have under the earlier names of its table.
-func (o *Output) FormerTopics() (topics []string) {
+// ListFormers describes the records of the output under the earlier names of its table. It returns their other
+// topics, and the names that had other keys in the same topic.
+func (o *Output) ListFormers() (topics []string, rekeyed []schema.ID) {
 	for _, id := range o.lineage.sourceNames {
 		former := *o.Table
 		former.ID = id
-		s, _ := o.describe(&former) // the topics are valid after an error
+		s, err := o.describe(&former) // the topics are valid after an error
+		if o.publishes(id) && slices.Contains(s.topics, o.Topic) && (err != nil || tableIdentity(s.key.markers) != o.KeySpace()) {
+			rekeyed = append(rekeyed, id)
+		}
 		topics = append(topics, slices.DeleteFunc(s.topics, func(name string) bool { return name == o.Topic })...)
 	}
 	slices.Sort(topics)
-	return slices.Compact(topics)
+	return slices.Compact(topics), rekeyed
 }
 
 // IsShared reports whether another table of the connector writes to the topic.

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -80,6 +81,23 @@ func TestOutputs_Limits(t *testing.T) {
 				t.Errorf("Eventful is %v, and Filtered is %v", o.Eventful, o.Filtered)
 			}
 		})
+	}
+}
+
+func TestOutput_ListFormers(t *testing.T) {
+	const router, u = "s:type=ByLogicalTableRouter;s:topic.regex=.*;s:topic.replacement=all", ";CREATE TABLE u LIKE t"
+	for name, c := range map[string]struct{ properties, ddl, want string }{
+		"renamed":             {"", ";RENAME TABLE t TO u;RENAME TABLE u TO t", "[p.d.u] []"},
+		"renamed replacement": {"", u + ";RENAME TABLE u TO v;RENAME TABLE t TO old, v TO t", "[p.d.u p.d.v] []"},
+		"source name reused":  {"", u + ";RENAME TABLE t TO old, u TO t;RENAME TABLE old TO u", "[p.d.u] []"},
+		"same keys":           {mergeTopics, u + ";RENAME TABLE t TO old, u TO t", "[] []"},
+		"other keys":          {router, u + ";RENAME TABLE t TO old, u TO t", "[] [d.u]"},
+		"uncaptured source":   {router + ";table.include.list=d.t", u + ";RENAME TABLE t TO old, u TO t", "[] []"},
+	} {
+		o := newFixture(t, c.properties, strings.Split(orders+c.ddl, ";")...).output()
+		if got := fmt.Sprint(o.ListFormers()); got != c.want {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
 	}
 }
 
