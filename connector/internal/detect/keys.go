@@ -93,6 +93,21 @@ func (c *keyChecker) check(t *schema.Table) {
 	}
 }
 
+// checkMarked finds edited keys before the first record if a topic has a mark. Otherwise the mark could print a
+// snapshot, which would add the new keys beside the old ones.
+func (c *keyChecker) checkMarked(t *schema.Table) {
+	for _, o := range c.marks.Outputs(t.ID, mark.Values) {
+		marks := c.marks.MarksOf(o)
+		if len(marks) == 0 || len(t.Columns) == 0 || slices.ContainsFunc(marks, func(m mark.Mark) bool { return m.KeyChanged }) || note.KeyDamaged.Of(o).Get(c.marks) {
+			continue
+		}
+		now := note.Formats{Current: c.describe(t, o).Format}
+		if _, cause := compareKeys(note.KeyFormat.Of(o).Get(c.marks), now, t.Version); cause != "" && now.Current != (note.Format{}) {
+			c.marks.Add(mark.Cause{Reason: mark.Values, Outputs: []mark.Output{o}, Rekeys: true}, cause)
+		}
+	}
+}
+
 // compareKeys returns the note after a record of a table version, and the cause of a mark if that record
 // has other keys than the earlier ones in its topic.
 func compareKeys(noted, now note.Formats, v schema.Version) (next note.Formats, cause string) {

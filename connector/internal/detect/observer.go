@@ -149,6 +149,7 @@ func (o *Observer) DDL(ctx context.Context, changes []schema.Change) error {
 		}
 		before := o.marks.SetTable(id, t)
 		o.keys.follow(id, before, t)
+		o.keys.checkMarked(t)
 		if before == nil {
 			o.cfg.Verifications.NoteCreated(t)
 		}

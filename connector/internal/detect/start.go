@@ -106,6 +106,9 @@ func (s *Start) Committed(ctx context.Context) error {
 	if s.State.Split == nil { // otherwise the configuration is not committed yet
 		s.marks.Prune()
 	}
+	for _, t := range tables {
+		s.observer.keys.checkMarked(t)
+	}
 	s.observer.noteRemoved(slices.DeleteFunc(s.marks.List(), func(m mark.Mark) bool { return m.Dropped.IsZero() }), removal{})
 	note.FormerPosition.Delete(s.marks)
 	if note.SnapshotOmits.Get(s.marks) == "" { // as after an upgrade
