@@ -74,7 +74,7 @@ func verifyArchive(cmd *cobra.Command, f connectorSource, a *archive.Archive, as
 	case err != nil:
 		return err
 	case len(l.Unreadable)+len(l.Gaps) > 0:
-		return fmt.Errorf("the archive has %s and %s; a connector cannot read the archive across them, so do not purge those binlogs from the server", humanize.Plural(len(l.Unreadable), "unreadable segment"), humanize.Plural(len(l.Gaps), "gap"))
+		return fmt.Errorf("the archive has %s and %s; a connector cannot read the archive across them, so keep those binlogs if the server still has them", humanize.Plural(len(l.Unreadable), "unreadable segment"), humanize.Plural(len(l.Gaps), "gap"))
 	case len(l.Ranges) == 0:
 		return fmt.Errorf("the archive at %s is empty; check the store's URL, cluster.name and the connector's name", l.Location)
 	case f.file == "":
