@@ -181,6 +181,7 @@ func (s *session) storeBackfillTables(ctx context.Context, tables []*schema.Tabl
 	}
 	for _, t := range tables {
 		s.marks.SetTable(t.ID, t)
+		s.cascades.Redefine(t.ID)
 	}
 	if err := s.checkContracts(ctx, s.at); err != nil {
 		return err

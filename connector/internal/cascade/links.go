@@ -38,11 +38,14 @@ func (w *Watch) reviseTable(id schema.ID) {
 	}
 }
 
-// Redefine reports that the tracker has replaced the definition of a table without a statement.
+// Redefine reports that the tracker has added or replaced the definition of a table without a statement.
 func (w *Watch) Redefine(id schema.ID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.reviseTable(id)
+	if w.isCaptured(id) {
+		w.need(id)
+	}
 }
 
 // Revision returns a number that grows whenever the result of Links may change.
