@@ -7,6 +7,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"cdcd/connector/config"
 	"cdcd/connector/internal/advice"
 	"cdcd/event"
 	"cdcd/internal/hide/ledger"
@@ -19,28 +20,34 @@ import (
 
 // openLedger sets b.ledger for a stream that starts at a position, or at the end of the binlog if that is zero.
 func (s *session) openLedger(ctx context.Context, b *startPoint, history []*schema.Table, from event.Position) (err error) {
-	b.ledger, err = ledger.Open(ledger.Config{
-		Connector: &s.cfg, Tracker: b.tracker, View: s.cfg.Filter.Lineage(), Logger: s.log, Report: s.reportHidden, Supplied: s.memory.recovered,
-		CanStore:  func() bool { return s.out.hasLevel(offsets.Level5) },
-		IsVisible: func(id schema.ID) bool { return s.info.Grants.HasOn(source.PrivilegeSelect, id) },
-		IsPending: func(id schema.ID) (bool, error) { return s.isPending(ctx, id) },
-		Mark: func(id schema.ID, reason mark.Reason, cause string) {
-			if s.at == nil { // the recorder has no tables yet
-				s.marks.Put(mark.After(b.state, mark.Output{Table: id}, reason, cause))
-			} else {
-				s.marks.Add(mark.Of(reason, id), cause)
-			}
-		},
-	}, history, from, s.info.Position)
+	cfg := newLedgerConfig(ctx, &s.cfg, &s.info, func() bool { return s.out.hasLevel(offsets.Level5) })
+	cfg.Tracker, cfg.View, cfg.Logger, cfg.Report, cfg.Supplied = b.tracker, s.cfg.Filter.Lineage(), s.log, s.reportHidden, s.memory.recovered
+	cfg.Mark = func(id schema.ID, reason mark.Reason, cause string) {
+		if s.at == nil { // the recorder has no tables yet
+			s.marks.Put(mark.After(b.state, mark.Output{Table: id}, reason, cause))
+		} else {
+			s.marks.Add(mark.Of(reason, id), cause)
+		}
+	}
+	b.ledger, err = ledger.Open(cfg, history, from, s.info.Position)
 	return err
 }
 
+// newLedgerConfig returns the dependencies with which a session and a reset recognize the same helper tables.
+func newLedgerConfig(ctx context.Context, cfg *config.Config, info *source.ServerInfo, canStore func() bool) ledger.Config {
+	return ledger.Config{
+		Connector: cfg, CanStore: canStore,
+		IsVisible: func(id schema.ID) bool { return info.Grants.HasOn(source.PrivilegeSelect, id) },
+		IsPending: func(id schema.ID) (bool, error) { return isPending(ctx, cfg, *info, id) },
+	}
+}
+
 // isPending reports whether the server has a table that a history of only the captured databases may lack.
-func (s *session) isPending(ctx context.Context, id schema.ID) (bool, error) {
-	if trackerOptions(&s.cfg) == nil {
+func isPending(ctx context.Context, cfg *config.Config, info source.ServerInfo, id schema.ID) (bool, error) {
+	if trackerOptions(cfg) == nil {
 		return false, nil
 	}
-	current, err := s.loadCurrentTables(ctx, []schema.ID{id})
+	current, err := loadCurrentTables(ctx, cfg, info, []schema.ID{id})
 	if err != nil {
 		return false, fmt.Errorf("%w: %w", errTableQuery, problem.Quote(err))
 	}

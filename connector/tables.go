@@ -68,18 +68,21 @@ func trackedTables(cfg config.SchemaChangeConfig, filter *config.Filter) func(sc
 func (s *session) contractTables(tracker *schema.Tracker) contractcheck.Tables {
 	return contractcheck.Tables{
 		Contracts: s.cfg.Format.Contracts, Encoder: s.encoder, Tracker: tracker, Logger: s.log,
-		SessionStart: s.info.Position, LoadTables: s.loadCurrentTables,
+		SessionStart: s.info.Position,
+		LoadTables: func(ctx context.Context, ids []schema.ID) (*schema.Tracker, error) {
+			return loadCurrentTables(ctx, &s.cfg, s.info, ids)
+		},
 	}
 }
 
 // loadCurrentTables returns the server's definitions of the given tables, except unavailable ones.
-func (s *session) loadCurrentTables(ctx context.Context, ids []schema.ID) (*schema.Tracker, error) {
-	srv, err := source.Dial(ctx, s.cfg.Source())
+func loadCurrentTables(ctx context.Context, cfg *config.Config, info source.ServerInfo, ids []schema.ID) (*schema.Tracker, error) {
+	srv, err := source.Dial(ctx, cfg.Source())
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = srv.Close() }()
-	current := newTracker(s.info)
+	current := newTracker(info)
 	for _, id := range ids {
 		if err := schema.LoadTable(ctx, srv, current, id); err != nil && (ctx.Err() != nil || !isDefinitionUnavailable(err)) {
 			return nil, err

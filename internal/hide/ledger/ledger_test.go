@@ -69,7 +69,11 @@ func at(n int) event.Position {
 }
 
 func (s *stream) config(tracker *schema.Tracker) Config {
-	return Config{Connector: &s.cfg, Tracker: tracker, CanStore: func() bool { return !s.level4 }}
+	return Config{
+		Connector: &s.cfg, Tracker: tracker, CanStore: func() bool { return !s.level4 },
+		IsVisible: func(id schema.ID) bool { return id.Name != "invisible" },
+		IsPending: func(id schema.ID) (bool, error) { return id.Name == "pending", nil },
+	}
 }
 
 // start begins a session. loaded holds the entries of a load from the server.
@@ -79,8 +83,6 @@ func (s *stream) start(loaded []*schema.Table) (err error) {
 		return err
 	}
 	cfg.View, cfg.Report = s.cfg.Filter.Lineage(), func(notices []string) { s.notices = notices }
-	cfg.IsVisible = func(id schema.ID) bool { return id.Name != "invisible" }
-	cfg.IsPending = func(id schema.ID) (bool, error) { return id.Name == "pending", nil }
 	cfg.Mark = func(id schema.ID, reason mark.Reason, _ string) {
 		s.marks = append(s.marks, id.Name+" "+string(reason))
 	}
@@ -307,6 +309,7 @@ func TestLedger(t *testing.T) {
 		{"contract copied", onlyPub, []string{"CREATE TABLE d LIKE c !! cdcd.contracts"}, 0, ""},
 
 		{"skip", exclude, []string{"unread " + swap, "skip => c()"}, 1, ""},
+		{"skipped helper", `table.exclude.list=s\.invisible`, []string{"unread CREATE TABLE _invisible_new (id INT)", "skip => c(name,ssn)"}, 0, ""},
 		{"later rule", "", []string{rename, "ALTER TABLE c CHANGE x y TEXT", "RENAME TABLE c TO d", `edit column.exclude.list=s\.d\.y`, "rewind => c(name)"}, 1, ""},
 		{"lost column", exclude, []string{"unread " + rename, "load !! s.c.x may hold", "set " + exclude + `,s\.c\.x`, "load => c(name)"}, 0, ""},
 		{"lost without successor", exclude, []string{"unread ALTER TABLE c DROP name, CHANGE ssn name TEXT", "load !! s.c.ssn no longer exists"}, 0, ""},
