@@ -98,7 +98,9 @@ func (c *keyChecker) check(t *schema.Table) {
 func (c *keyChecker) checkMarked(t *schema.Table) {
 	for _, o := range c.marks.Outputs(t.ID, mark.Values) {
 		marks := c.marks.MarksOf(o)
-		if len(marks) == 0 || len(t.Columns) == 0 || slices.ContainsFunc(marks, func(m mark.Mark) bool { return m.KeyChanged }) || note.KeyDamaged.Of(o).Get(c.marks) {
+		// A withheld table publishes nothing until another edit, which may restore its key.
+		canWait := slices.ContainsFunc(marks, func(m mark.Mark) bool { return m.KeyChanged || m.IsWithheld() })
+		if len(marks) == 0 || len(t.Columns) == 0 || canWait || note.KeyDamaged.Of(o).Get(c.marks) {
 			continue
 		}
 		now := note.Formats{Current: c.describe(t, o).Format}

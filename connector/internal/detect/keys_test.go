@@ -17,6 +17,7 @@ import (
 	"cdcd/connector/internal/scope"
 	"cdcd/internal/mark"
 	"cdcd/internal/mark/note"
+	"cdcd/internal/problem/frozen"
 	"cdcd/internal/test/env/configtest"
 	"cdcd/schema"
 	"cdcd/sink/format"
@@ -233,6 +234,20 @@ func TestKeyChecker_EditAroundDamage(t *testing.T) {
 			}
 			s.expectRow(s.table(), want)
 		})
+	}
+}
+
+func TestKeyChecker_EditOfMarkedTopic(t *testing.T) {
+	for cause, want := range map[string]int{"": 0, "a reset": 2, frozen.Withheld: 1} {
+		s := newKeySessions(t)
+		s.restart("message.key.columns", "d.t:v")
+		if cause != "" {
+			s.marks.Add(mark.Of(mark.Skipped, s.table().ID), cause)
+		}
+		s.checkMarked(s.table())
+		if s.marks.Len() != want {
+			t.Errorf("%q: got the marks %v, want %d", cause, s.marks.List(), want)
+		}
 	}
 }
 
