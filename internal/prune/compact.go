@@ -125,15 +125,19 @@ func (s selection) selectPublished(later []*schema.Table, captured func(schema.I
 	return published
 }
 
-// keepRenames keeps the newest rename between each two names that lead to one of the tables. A lookup reports the
-// topics of these names.
+// keepRenames keeps the renames that leave one of the tables, or lead to one. A lookup reports the topics of their
+// names. Of repeated renames, the newest suffices, unless the destination was renamed in between.
 func (s selection) keepRenames(tables map[schema.ID]bool) {
-	kept := map[schema.Rename]bool{}
+	kept, count := map[schema.Rename]bool{}, 0
 	for _, t := range slices.Backward(s.history) {
 		source, renamed := s.removed[t.Version]
-		if r := (schema.Rename{From: source, To: t.ID}); renamed && !t.Dropped && tables[t.ID] && !kept[r] && len(kept) < maxRenames {
-			kept[r], tables[source], s.keep[t.Version] = true, true, true
+		r := schema.Rename{From: source, To: t.ID}
+		if !renamed || t.Dropped || (!tables[t.ID] && !tables[source]) || kept[r] || count == maxRenames {
+			continue
 		}
+		maps.DeleteFunc(kept, func(other schema.Rename, _ bool) bool { return other.To == source })
+		kept[r], tables[source], s.keep[t.Version] = true, true, true
+		count++
 	}
 }
 

@@ -97,6 +97,21 @@ func TestCompact_KeepsNewestRenamesOfReplacements(t *testing.T) {
 	}
 }
 
+func TestCompact_KeepsRenamesOfRotatedTable(t *testing.T) {
+	b := newBuilder()
+	for n := range 2 {
+		b.run("CREATE TABLE t (a INT); RENAME TABLE t TO tmp; RENAME TABLE tmp TO archive%d", n)
+	}
+	b.run("CREATE TABLE t (a INT); RENAME TABLE t TO uncaptured; CREATE TABLE t (a INT); ALTER TABLE uncaptured COMMENT 'x'")
+	b.churn(minVersions)
+	kept := compact(b.history, nil, func(id schema.ID) bool { return id.Name == "t" || strings.HasPrefix(id.Name, "archive") })
+	for _, v := range []schema.Version{2, 3, 5, 6, 8} {
+		if !slices.ContainsFunc(kept, func(e *schema.Table) bool { return e.Version == v && e.Pruned == 0 }) {
+			t.Errorf("the rename of version %d was deleted", v)
+		}
+	}
+}
+
 func TestCompact_BoundsDroppedTablesAndSettings(t *testing.T) {
 	b := newBuilder()
 	for range maxDropped + 10 {

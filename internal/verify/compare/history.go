@@ -11,6 +11,7 @@ import (
 type history struct {
 	versions map[schema.ID][]*schema.Table // newest first
 	removed  map[schema.Version]schema.ID  // the name that each version dropped or renamed
+	lists    int                           // the number of entries with include and exclude lists
 }
 
 // lineage is the past of one table.
@@ -19,11 +20,15 @@ type lineage struct {
 	formerNames []schema.ID     // newest first
 	// sourceNames also has all earlier names of the tables that replaced an earlier one.
 	sourceNames []schema.ID
+	listsEdited bool // the connector may have captured other names than it does now
 }
 
 func indexHistory(tables []*schema.Table) history {
-	h := history{map[schema.ID][]*schema.Table{}, map[schema.Version]schema.ID{}}
+	h := history{versions: map[schema.ID][]*schema.Table{}, removed: map[schema.Version]schema.ID{}}
 	for _, t := range slices.SortedFunc(slices.Values(tables), func(a, b *schema.Table) int { return cmp.Compare(b.Version, a.Version) }) {
+		if t.Lists != "" {
+			h.lists++
+		}
 		if t.Dropped {
 			h.removed[t.Version] = t.ID
 		} else {
@@ -36,7 +41,7 @@ func indexHistory(tables []*schema.Table) history {
 // lineage follows a table back through renames. A table that replaced another one, as in an online
 // schema change, continues the past of the replaced table, whose topic it uses.
 func (h history) lineage(id schema.ID) (l lineage) {
-	l.sourceNames = h.listSources(id)
+	l.sourceNames, l.listsEdited = h.listSources(id), h.lists > 1
 	for versions := h.versions[id]; len(versions) > 0; {
 		l.versions = append(l.versions, versions...)
 		first := versions[len(versions)-1].Version

@@ -161,7 +161,8 @@ func (o *Output) ListFormers() (topics []string, rekeyed []schema.ID) {
 		former := *o.Table
 		former.ID = id
 		s, err := o.describe(&former) // the topics are valid after an error
-		if o.publishes(id) && slices.Contains(s.topics, o.Topic) && (err != nil || tableIdentity(s.key.markers) != o.KeySpace()) {
+		mayHaveRecords := o.publishes(id) || o.lineage.listsEdited
+		if mayHaveRecords && slices.Contains(s.topics, o.Topic) && (err != nil || tableIdentity(s.key.markers) != o.KeySpace()) {
 			rekeyed = append(rekeyed, id)
 		}
 		topics = append(topics, slices.DeleteFunc(s.topics, func(name string) bool { return name == o.Topic })...)

@@ -101,6 +101,19 @@ func TestOutput_ListFormers(t *testing.T) {
 	}
 }
 
+func TestOutput_ListFormersAfterListEdit(t *testing.T) {
+	f := newFixture(t, "table.include.list=d.t;s:type=ByLogicalTableRouter;s:topic.regex=.*;s:topic.replacement=all", "CREATE TABLE u (id INT PRIMARY KEY)")
+	changes, err := f.tracker.Apply(schema.DDL{Database: "d", Statement: "RENAME TABLE u TO t"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	history := append(changes[0].Stored(), f.tracker.SetLists("d.u"), f.tracker.SetLists("d.t"))
+	outputs, err := Outputs(t.Context(), &f.cfg, f.tracker.Tables(), history)
+	if err != nil || fmt.Sprint(outputs[0].ListFormers()) != "[] [d.u]" {
+		t.Errorf("got %v, want the keys of d.u", err)
+	}
+}
+
 func TestOutputs_UnknownDefinition(t *testing.T) {
 	f := newFixture(t, "table.include.list=d.t", "CREATE TABLE uncaptured (id INT)")
 	tables := append(f.tracker.Versions(), &schema.Table{ID: schema.ID{Database: "d", Name: "t"}, Dropped: true, Unread: "unsupported"})
