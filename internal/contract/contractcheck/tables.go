@@ -89,7 +89,7 @@ func (t Tables) checkLost(d *event.DDL) error {
 			if ch.Kind == schema.Lost && slices.ContainsFunc(c.Sources, func(s *contract.Source) bool { return s.Matches(ch.ID) }) {
 				k := problem.Kind{
 					Code: "table.definition", Subject: c.Topic, Detail: "the definition of table " + ch.ID.String() + " is unknown",
-					Advice: problem.Advise("set it with %s", problem.SetSchema(ch.ID.String(), d.Meta.Txn.ID())),
+					Advice: problem.Advise("if the table no longer exists, edit the contract; otherwise set its definition with %s", problem.SetSchema(ch.ID.String(), d.Meta.Txn.ID())),
 				}
 				return k.Errorf("contract %s: the definition of table %s is unknown: %s", c.Topic, ch.ID, ch.Table.Unread)
 			}

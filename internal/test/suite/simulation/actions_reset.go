@@ -67,6 +67,8 @@ func applyRemedy(w *world) bool {
 	switch {
 	case s.fixFirst:
 		s.fix(w)
+	case set != nil && strings.Contains(message, "edit the contract;") && findOperation(w, set[2]).definitions[set[1]] == "":
+		w.operator.edit("contract=off")
 	case set != nil:
 		defineTable(w, set[1], set[2])
 	case reset != nil:
@@ -96,13 +98,18 @@ func enableWatermarks(w *world) bool {
 	return true
 }
 
+// findOperation returns the operation of a transaction.
+func findOperation(w *world, transaction string) operation {
+	var first stamp
+	if !w.db.gtids && w.trace.occurred("effect", startedOver) {
+		first = stamp(w.ledger.restored.Load())
+	}
+	return w.journal.find(func(o operation) bool { return o.stamp >= first && w.db.contains(o.position, transaction) })
+}
+
 // defineTable sets the definition that a table had in a transaction.
 func defineTable(w *world, table, transaction string) {
-	o := w.journal.find(func(o operation) bool { return w.db.contains(o.position, transaction) })
-	restored := stamp(w.ledger.restored.Load())
-	if !w.db.gtids && w.trace.occurred("effect", startedOver) {
-		o = w.journal.find(func(o operation) bool { return o.stamp >= restored && w.db.contains(o.position, transaction) })
-	}
+	o := findOperation(w, transaction)
 	if o.definitions[table] == "" && w.ledger.firstUndone() != 0 && (!w.db.contains(o.position, transaction) || o.stamp >= w.ledger.firstUndone()) { // a restore has undone the transaction
 		w.operator.reset(connector.ToNow)
 		return
