@@ -105,12 +105,12 @@ func (o *operator) remedyExposure(message string) {
 	case strings.Contains(message, "Run cdcd cluster finalize and restart"), strings.Contains(message, "or run cdcd cluster finalize") && c.settings.isOn("all-names"):
 		o.finalize()
 		c.reconcile(o.ctx)
+	case strings.Contains(message, property.Contracts):
+		o.edit("contract=off")
 	case mayExempt && c.settings.isOn("all-names"):
 		c.settings = maps.Clone(c.settings)
 		c.settings[exemptions] += "(?!" + former + ")"
 		c.reconcile(o.ctx)
-	case strings.Contains(message, property.Contracts):
-		o.edit("contract=off")
 	case strings.Contains(message, overridesProperty):
 		o.edit("override=off")
 	case strings.Contains(message, "transforms.") && c.settings.isOn("all-names") && strings.Contains(message, keylessTable): // the filter cannot cover it
