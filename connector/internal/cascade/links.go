@@ -43,8 +43,12 @@ func (w *Watch) Redefine(id schema.ID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.reviseTable(id)
-	if w.isCaptured(id) {
-		w.need(id)
+	if !w.isCaptured(id) || w.needed[id] {
+		return
+	}
+	w.need(id)
+	if w.pending[id] && !w.cfg.Logged { // as at a start, unread DDL may have changed its keys
+		w.provisional, w.sawChange = true, false
 	}
 }
 

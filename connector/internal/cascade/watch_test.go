@@ -118,6 +118,17 @@ func TestWatch_Replay(t *testing.T) {
 			f.wantMarks("c")
 		})
 	}
+	runCase(t, "key dropped before the read of a late table", func(f *fixture) {
+		f.read("p c g")
+		f.horizon = f.cfg.Start
+		f.change("p")
+		delete(f.needed, table("c")) // as if the tracker had lacked it
+		f.Redefine(table("c"))
+		f.read("c")
+		f.change("p")
+		f.follow("ALTER TABLE c DROP FOREIGN KEY k")
+		f.wantMarks("c")
+	})
 	for _, statement := range []string{"ALTER TABLE untracked DROP FOREIGN KEY other", "RENAME TABLE old TO root"} {
 		for _, mode := range []string{"known", "new", "restart"} {
 			runCase(t, mode+" ancestor: "+statement, func(f *fixture) {
