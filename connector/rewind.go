@@ -132,7 +132,10 @@ func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offset
 	if err != nil {
 		return ResetPlan{}, err
 	}
-	if err := ledger.Reset(newLedgerConfig(ctx, probe.cfg, &probe.info, func() bool { return level >= offsets.Level5 }), request, &found); err != nil {
+	switch err := ledger.Reset(newLedgerConfig(ctx, probe.cfg, &probe.info, func() bool { return level >= offsets.Level5 }), request, &found); {
+	case errors.Is(err, errTableQuery): // a retry may succeed
+		return ResetPlan{}, err
+	case err != nil:
 		return ResetPlan{}, fmt.Errorf("%w: %w", ErrNoReset, err)
 	}
 	if len(read) == 0 && level >= offsets.Level3 { // without a position, every existing signal is old
