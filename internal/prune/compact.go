@@ -15,7 +15,7 @@ const (
 	minVersions = 64  // fewer versions are not worth a checkpoint or a deletion
 	maxSettings = 32  // the entries with lists, and those with contracts, that remain below the floor
 	maxDropped  = 256 // the dropped, captured tables that remain below the floor
-	maxRenames  = 256 // the renames that remain for the lookup of a row
+	maxRenames  = 256 // the renames that remain for the published tables, and again for the others
 )
 
 // Floor returns the version up to which a history was pruned, or 0.
@@ -39,6 +39,7 @@ func compact(history, later []*schema.Table, captured func(schema.ID) bool) (kep
 	s.keepCurrent()
 	published := s.selectPublished(later, captured)
 	s.keepRenames(maps.Clone(published))
+	s.keepRenames(s.selectDestinations(published))
 	s.keepLineages(published)
 	s.keepRemovals()
 	deleted := 0
@@ -125,14 +126,25 @@ func (s selection) selectPublished(later []*schema.Table, captured func(schema.I
 	return published
 }
 
-// keepRenames keeps the renames that leave one of the tables, or lead to one. A lookup reports the topics of their
+// selectDestinations returns the other names to which renames lead from the tables. They may be published later.
+func (s selection) selectDestinations(tables map[schema.ID]bool) map[schema.ID]bool {
+	reached := map[schema.ID]bool{}
+	for _, t := range s.history {
+		if source, renamed := s.removed[t.Version]; renamed && !t.Dropped && !tables[t.ID] && (tables[source] || reached[source]) {
+			reached[t.ID] = true
+		}
+	}
+	return reached
+}
+
+// keepRenames keeps the renames that lead to one of the tables. A lookup reports the topics of their
 // names. Of repeated renames, the newest suffices, unless the destination was renamed in between.
 func (s selection) keepRenames(tables map[schema.ID]bool) {
 	kept, count := map[schema.Rename]bool{}, 0
 	for _, t := range slices.Backward(s.history) {
 		source, renamed := s.removed[t.Version]
 		r := schema.Rename{From: source, To: t.ID}
-		if !renamed || t.Dropped || (!tables[t.ID] && !tables[source]) || kept[r] || count == maxRenames {
+		if !renamed || t.Dropped || !tables[t.ID] || kept[r] || count == maxRenames {
 			continue
 		}
 		maps.DeleteFunc(kept, func(other schema.Rename, _ bool) bool { return other.To == source })

@@ -102,10 +102,10 @@ func TestCompact_KeepsRenamesOfRotatedTable(t *testing.T) {
 	for n := range 2 {
 		b.run("CREATE TABLE t (a INT); RENAME TABLE t TO tmp; RENAME TABLE tmp TO archive%d", n)
 	}
-	b.run("CREATE TABLE t (a INT); RENAME TABLE t TO uncaptured; CREATE TABLE t (a INT); ALTER TABLE uncaptured COMMENT 'x'")
+	b.run("CREATE TABLE t (a INT); RENAME TABLE t TO u; RENAME TABLE u TO v; CREATE TABLE t (a INT); CREATE TABLE u (a INT); ALTER TABLE v COMMENT 'x'")
 	b.churn(minVersions)
 	kept := compact(b.history, nil, func(id schema.ID) bool { return id.Name == "t" || strings.HasPrefix(id.Name, "archive") })
-	for _, v := range []schema.Version{2, 3, 5, 6, 8} {
+	for _, v := range []schema.Version{2, 3, 5, 6, 8, 9} {
 		if !slices.ContainsFunc(kept, func(e *schema.Table) bool { return e.Version == v && e.Pruned == 0 }) {
 			t.Errorf("the rename of version %d was deleted", v)
 		}

@@ -161,7 +161,7 @@ func (o *Output) ListFormers() (topics []string, rekeyed []schema.ID) {
 		former := *o.Table
 		former.ID = id
 		s, err := o.describe(&former) // the topics are valid after an error
-		mayHaveRecords := o.publishes(id) || o.lineage.listsEdited
+		mayHaveRecords := o.publishes(id) || (o.contract == nil && o.lineage.listsEdited)
 		if mayHaveRecords && slices.Contains(s.topics, o.Topic) && (err != nil || tableIdentity(s.key.markers) != o.KeySpace()) {
 			rekeyed = append(rekeyed, id)
 		}
