@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"sync/atomic"
 
+	"cdcd/internal/mark/note"
 	"cdcd/schema"
 )
 
@@ -49,6 +50,7 @@ func (w *Watch) Redefine(id schema.ID) {
 	w.need(id)
 	if w.pending[id] && !w.cfg.Logged { // as at a start, unread DDL may have changed its keys
 		w.provisional, w.sawChange = true, false
+		note.CascadeHorizon.Delete(w.cfg.Marks)
 	}
 }
 

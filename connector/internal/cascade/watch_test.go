@@ -118,17 +118,23 @@ func TestWatch_Replay(t *testing.T) {
 			f.wantMarks("c")
 		})
 	}
-	runCase(t, "key dropped before the read of a late table", func(f *fixture) {
-		f.read("p c g")
-		f.horizon = f.cfg.Start
-		f.change("p")
-		delete(f.needed, table("c")) // as if the tracker had lacked it
-		f.Redefine(table("c"))
-		f.read("c")
-		f.change("p")
-		f.follow("ALTER TABLE c DROP FOREIGN KEY k")
-		f.wantMarks("c")
-	})
+	for _, mode := range []string{"one session", "restart"} {
+		runCase(t, "key dropped before the read of a late table, "+mode, func(f *fixture) {
+			f.read("p c g")
+			f.horizon = f.cfg.Start
+			f.change("p")
+			delete(f.needed, table("c")) // as if the tracker had lacked it
+			f.Redefine(table("c"))
+			f.read("c")
+			if mode == "restart" {
+				f.restart()
+				f.read("p c g")
+			}
+			f.change("p")
+			f.follow("ALTER TABLE c DROP FOREIGN KEY k")
+			f.wantMarks("c")
+		})
+	}
 	for _, statement := range []string{"ALTER TABLE untracked DROP FOREIGN KEY other", "RENAME TABLE old TO root"} {
 		for _, mode := range []string{"known", "new", "restart"} {
 			runCase(t, mode+" ancestor: "+statement, func(f *fixture) {
