@@ -73,7 +73,7 @@ func (s *session) moveState(ctx context.Context, last event.State, to rewind.Res
 	plan.State.N = max(last.N, 1) // 0 would mean a reset to the position in Kafka
 	next := plan.State
 	plan, err = stored.Prove(ctx, s.cfg, levelOf(s.deps.Store), history, plan)
-	if ctx.Err() != nil || errors.Is(err, ledger.ErrExposed) {
+	if ctx.Err() != nil || errors.Is(err, ledger.ErrExposed) || problem.IsRetryable(err) {
 		return last, cmp.Or(ctx.Err(), err)
 	}
 	s.marks.Put(stored.describeReset(ResetPlan{State: next, loss: plan.loss}).Marks()...)
