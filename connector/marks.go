@@ -43,6 +43,7 @@ func (c *Connector) describeUnstored() string {
 func (r *runner) newObserver(ctx context.Context, out *output, sink any) *detect.Observer {
 	cfg := detect.Config{Connector: &r.cfg, Marks: out.marks, Verifications: r.connector.verifications, Logger: r.log, LoadHistory: out.loadHistory}
 	cfg.WithheldReads, cfg.IsStored, cfg.IsAtomic = &r.status.withheldReads, out.isStored, out.guarantee.StoresState()
+	cfg.Confirm = r.deps.Store.Confirm
 	cfg.Backup, _ = sink.(mark.Backup)
 	cfg.Watchable, _ = sink.(mark.Watchable)
 	cfg.Ends, _ = out.store.(mark.EndsMirror)

@@ -28,6 +28,7 @@ type Config struct {
 	LoadHistory func(context.Context, schema.Version) ([]*schema.Table, error)
 	IsAtomic    bool                         // the sink commits records and states together
 	IsStored    func(session, n uint64) bool // see [mark.WatchConfig]
+	Confirm     func(context.Context) error  // fails unless this node still owns the connector
 
 	// These fields are nil if the sink or the store lacks the capability.
 	Backup    mark.Backup

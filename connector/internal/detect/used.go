@@ -108,6 +108,18 @@ func (o *Observer) groupByTopic(outputs []mark.Output) map[string][]mark.Output 
 	return groups
 }
 
+// findUsedTopics returns the keys of groups that have records. It fails if a successor may have written those.
+func (o *Observer) findUsedTopics(ctx context.Context, groups map[string][]mark.Output, before time.Time) ([]string, error) {
+	names, err := o.cfg.Watchable.FilterUsed(ctx, slices.Collect(maps.Keys(groups)), before)
+	if err == nil && len(names) > 0 {
+		err = o.cfg.Confirm(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return names, nil
+}
+
 // filterUsed returns the outputs whose own topic has records: that of a contract, or a change topic that
 // no transform reroutes. Unless before is zero, only the records that precede it count. It returns nothing
 // unless the sink is Kafka.
@@ -116,7 +128,7 @@ func (o *Observer) filterUsed(ctx context.Context, outputs []mark.Output, find t
 		return nil, nil
 	}
 	groups := o.groupByTopic(outputs)
-	names, err := o.cfg.Watchable.FilterUsed(ctx, slices.Collect(maps.Keys(groups)), before)
+	names, err := o.findUsedTopics(ctx, groups, before)
 	if err != nil || len(names) == 0 {
 		return nil, err
 	}
@@ -155,7 +167,7 @@ func (o *Observer) distrustRerouted(ctx context.Context, outputs []mark.Output, 
 	if len(groups) == 0 {
 		return nil
 	}
-	used, err := o.cfg.Watchable.FilterUsed(ctx, slices.Collect(maps.Keys(groups)), time.Time{})
+	used, err := o.findUsedTopics(ctx, groups, time.Time{})
 	for _, name := range used {
 		o.marks.Add(mark.Cause{Reason: mark.Unverified, Outputs: groups[name]}, "the topic had records before the connector's first start")
 		o.marks.Distrust(groups[name])
