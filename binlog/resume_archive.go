@@ -46,34 +46,68 @@ func (t *Tailer) compareWithRanges(ctx context.Context) (confirmed bool, _ error
 		return false, err
 	}
 	for _, r := range slices.Backward(catalog.Ranges()) {
-		matches, fails, err := t.compareWitnesses(ctx, r, server.tolerance)
-		if err == nil && matches && !confirmed {
+		results, err := t.findWitnesses(ctx, r, server.tolerance)
+		if err == nil && !confirmed && allMatch(results) {
 			confirmed, err = hasSameFile(ctx, t.cfg, r.Last.End)
 		}
-		if fails || err != nil {
+		if err != nil || slices.ContainsFunc(results, failsToMatch) {
 			return false, err
 		}
 	}
 	return confirmed, nil
 }
 
-// compareWitnesses reports whether a range matches a witness of t.last, or contains one that it fails to match.
-func (t *Tailer) compareWitnesses(ctx context.Context, r archive.Range, tolerance witness.Tolerance) (matches, fails bool, _ error) {
+// checkArchivedWitnesses verifies t.last against the timeline in which a detour begins, as a dump verifies it
+// against the server. The position may be from an earlier timeline, whose GTIDs a restored primary has reused.
+func (t *Tailer) checkArchivedWitnesses(ctx context.Context) error {
+	d := t.detour
+	if d.entered || t.last.GTIDs == nil {
+		return nil
+	}
+	server, err := inspectHistory(ctx, t.cfg)
+	if err != nil {
+		return fmt.Errorf("%w: %w", errConnectionLost, problem.Quote(err)) // refreshServer reports a permanent cause
+	}
+	var results []witnessSearch
+	hasEarlier := false
+	for _, r := range d.catalog.Ranges() {
+		if r.First.Timeline != d.chain.Timeline {
+			hasEarlier = hasEarlier || r.First.Name.Chain.Number < d.chain.Name.Chain.Number
+			continue
+		}
+		found, err := t.findWitnesses(ctx, r, server.tolerance)
+		if err != nil && (Retryable(err) || ctx.Err() != nil) { // the stream may not need an unreadable segment
+			return err
+		}
+		results = append(results, found...)
+	}
+	// On MariaDB, dropped rows can also make a copy differ, so that alone does not prove a restore.
+	switch i := slices.IndexFunc(results, func(w witnessSearch) bool { return w.differs }); {
+	case i >= 0 && hasEarlier:
+		return reusedGTIDError(results[i].want, t.last)
+	case i >= 0, hasEarlier && !allMatch(results):
+		t.doubtSeam()
+	}
+	return nil
+}
+
+// findWitnesses compares the witnesses of t.last with a range. It omits those that the range lacks.
+func (t *Tailer) findWitnesses(ctx context.Context, r archive.Range, tolerance witness.Tolerance) (results []witnessSearch, _ error) {
 	for _, want := range witness.Parse(t.last.Fingerprint).Txns {
 		target := event.Position{Flavor: t.cfg.Flavor, GTIDs: event.GTIDText(want.GTID)}
 		if !t.cfg.isCompared(&want) || !isAhead(target, r.First.Start) {
 			continue
 		}
+		want.Kind = min(want.Kind, witness.Uncaptured) // the range may have another filter
 		found := witnessSearch{want: want, tolerance: tolerance}
 		if err := t.searchArchive(ctx, r, &found); err != nil {
-			return false, false, err
+			return results, err
 		}
-		if found.differs || (isFound(found) && !found.matches && want.IsComparable()) {
-			return false, true, nil
+		if isFound(found) {
+			results = append(results, found)
 		}
-		matches = matches || found.matches
 	}
-	return matches, false, nil
+	return results, nil
 }
 
 // hasSameFile reports whether the server still has the binlog file from which p was read.

@@ -361,6 +361,9 @@ func (t *Tailer) openChain(ctx context.Context) error {
 		err = t.verifyPending(ctx)
 	}
 	if err == nil {
+		err = t.checkArchivedWitnesses(ctx)
+	}
+	if err == nil {
 		err = t.checkSeams(ctx)
 	}
 	if err == nil {

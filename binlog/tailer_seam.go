@@ -117,9 +117,10 @@ func (t *Tailer) checkSeam(ctx context.Context, start event.Position, next *arch
 
 // allMatch reports whether some witness matches, and so does each one that can be compared.
 func allMatch(results []witnessSearch) bool {
-	return slices.ContainsFunc(results, func(w witnessSearch) bool { return w.matches }) &&
-		!slices.ContainsFunc(results, func(w witnessSearch) bool { return !w.matches && w.want.IsComparable() })
+	return slices.ContainsFunc(results, func(w witnessSearch) bool { return w.matches }) && !slices.ContainsFunc(results, failsToMatch)
 }
+
+func failsToMatch(w witnessSearch) bool { return !w.matches && w.want.IsComparable() }
 
 // doubtSeam leaves all outputs unverified.
 func (t *Tailer) doubtSeam() {

@@ -89,9 +89,11 @@ func (c *chain) relateToHead(ctx context.Context, head *archive.Header) (err err
 	sameServer := head.End.Server == s.ID && head.Instance == s.Info.Instance
 	purged := reached(s.Oldest.Position, head.End) && (sameServer || !s.Info.LocalGTIDs)
 	hasOffset := located != nil && located.File != ""
-	hadOffset := purged && sameServer && head.End.File != "" && s.HasPurgedFile(head.End.File)
+	// A restore can also leave exactly the head's GTIDs purged. A reader stops at a gap, but otherwise
+	// only a new timeline tells it that nothing was compared.
+	leavesGap := located == nil && purged && sameServer && head.End.File != "" && s.HasPurgedFile(head.End.File)
 	switch {
-	case hasOffset, hadOffset:
+	case hasOffset, leavesGap:
 		c.writer.Origin.Timeline = head.Timeline
 	case c.writer.Previous == "" && head.End.GTIDs != nil && (located != nil || purged):
 		c.writer.Previous = head.Name.String()
