@@ -152,23 +152,26 @@ func (s Offsets) planRewind(ctx context.Context, cfg config.Config, level offset
 	if lost == problem.Uncompared { // a new fingerprint would hide that from the stream
 		state.Position.Fingerprint = keepWitnesses(last.Position.Fingerprint)
 	}
-	var summary string
+	result := ResetPlan{State: state, Tables: found.Tables, fingerprintErr: err, loss: lost, omitsBranches: found.OmitsBranches}
 	switch {
 	case request.Position.IsZero():
-		summary = cmp.Or(describeArchived(found, tables), describeServer(login)) + " " + summarizeRewind(found, last.Signals)
+		result.Summary = cmp.Or(describeArchived(found, tables), describeServer(login)) + " " + summarizeRewind(found, last.Signals)
 	case request.Archived: // Move has described the origin; without an archive, the REST API responds as Kafka Connect does
-		summary = summarizeRewind(found, last.Signals)
+		result.Summary = summarizeRewind(found, last.Signals)
 	}
-	if err != nil {
-		summary += " Warning: a restored primary may go undetected until the connector has read one of its transactions (" + err.Error() + ")."
+	result.Summary = strings.TrimSpace(result.Summary + result.describeRisks())
+	return result, nil
+}
+
+// describeRisks returns the warnings of a rewind, each with a leading space.
+func (p ResetPlan) describeRisks() (warnings string) {
+	if p.fingerprintErr != nil {
+		warnings += " Warning: a restored primary may go undetected until the connector has read one of its transactions (" + p.fingerprintErr.Error() + ")."
 	}
-	if found.OmitsBranches {
-		summary += " Warning: the connector will omit XA branches that were prepared before the position."
+	if p.omitsBranches {
+		warnings += " Warning: the connector will omit XA branches that were prepared before the position."
 	}
-	return ResetPlan{
-		State: state, Tables: found.Tables, Summary: strings.TrimSpace(summary),
-		fingerprintErr: err, loss: lost, omitsBranches: found.OmitsBranches,
-	}, nil
+	return warnings
 }
 
 // listTablesToArchive returns the captured tables, or nothing if the archive is off.
