@@ -72,8 +72,12 @@ func (s *session) moveState(ctx context.Context, last event.State, to rewind.Res
 	plan := ResetPlan{State: offsets.Rebase(last, to.Position, offsets.Moved), Archived: len(to.Origins) > 0}
 	plan.State.N = max(last.N, 1) // 0 would mean a reset to the position in Kafka
 	next := plan.State
-	plan, err = stored.Prove(ctx, s.cfg, levelOf(s.deps.Store), history, plan)
-	if ctx.Err() != nil || errors.Is(err, ledger.ErrExposed) || problem.IsRetryable(err) {
+	unproven := plan
+	err = retryMove(ctx, s.log, func() (err error) {
+		plan, err = stored.Prove(ctx, s.cfg, levelOf(s.deps.Store), history, unproven)
+		return err
+	})
+	if ctx.Err() != nil || errors.Is(err, ledger.ErrExposed) {
 		return last, cmp.Or(ctx.Err(), err)
 	}
 	s.marks.Put(stored.describeReset(ResetPlan{State: next, loss: plan.loss}).Marks()...)
@@ -91,21 +95,27 @@ func (s *session) moveState(ctx context.Context, last event.State, to rewind.Res
 	return next, s.out.storeTables(ctx, plan.Tables)
 }
 
-// resolvePosition resolves the signal's position on the server or in the archive. It retries
-// transient errors.
+// resolvePosition resolves the signal's position on the server or in the archive.
 func (s *session) resolvePosition(ctx context.Context, m *incremental.MoveError) (found rewind.Result, err error) {
 	if p, err := binlog.ParsePosition(s.cfg.Flavor, m.Target()); err == nil && p.GTIDs == nil && s.hasList {
 		return found, errors.New("a file and offset are ambiguous with a server list; specify gtid_set")
 	}
-	backoff := retry.Backoff{Min: minBackoff}
-	err = backoff.Do(ctx, func() (bool, error) {
-		var err error
+	err = retryMove(ctx, s.log.With(zap.String("id", m.ID)), func() (err error) {
 		found, err = rewind.Locate(ctx, s.cfg.Source(), s.cfg.Archive, m.Target())
-		if err == nil || !problem.IsRetryable(err) || ctx.Err() != nil {
-			return false, err
-		}
-		s.log.Warn("cannot resolve a signal's binlog position on the server; retrying", zap.String("id", m.ID), zap.Error(err))
-		return true, err
+		return err
 	})
 	return found, err
+}
+
+// retryMove repeats a step of a move after transient errors. A new session would not read the signal again.
+func retryMove(ctx context.Context, log *zap.Logger, step func() error) error {
+	backoff := retry.Backoff{Min: minBackoff}
+	return backoff.Do(ctx, func() (bool, error) {
+		err := step()
+		if !problem.IsRetryable(err) || ctx.Err() != nil {
+			return false, err
+		}
+		log.Warn("cannot resolve a signal's binlog position on the server; retrying", zap.Error(err))
+		return true, err
+	})
 }
