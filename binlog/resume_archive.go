@@ -68,27 +68,40 @@ func (t *Tailer) checkArchivedWitnesses(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errConnectionLost, problem.Quote(err)) // refreshServer reports a permanent cause
 	}
-	var results []witnessSearch
+	var own, earlier []witnessSearch
 	hasEarlier := false
 	for _, r := range d.catalog.Ranges() {
-		if r.First.Timeline != d.chain.Timeline {
-			hasEarlier = hasEarlier || r.First.Name.Chain.Number < d.chain.Name.Chain.Number
+		isOwn := r.First.Timeline == d.chain.Timeline
+		if !isOwn && r.First.Name.Chain.Number > d.chain.Name.Chain.Number {
 			continue
 		}
 		found, err := t.findWitnesses(ctx, r, server.tolerance)
 		if err != nil && (Retryable(err) || ctx.Err() != nil) { // the stream may not need an unreadable segment
 			return err
 		}
-		results = append(results, found...)
+		hasEarlier = hasEarlier || !isOwn
+		if isOwn {
+			own = append(own, found...)
+		} else if r.First.SameFilter(d.chain.Origin) {
+			earlier = append(earlier, found...)
+		}
 	}
-	// On MariaDB, dropped rows can also make a copy differ, so that alone does not prove a restore.
-	switch i := slices.IndexFunc(results, func(w witnessSearch) bool { return w.differs }); {
-	case i >= 0 && hasEarlier:
-		return reusedGTIDError(results[i].want, t.last)
-	case i >= 0, hasEarlier && !allMatch(results):
+	differing := slices.DeleteFunc(slices.Clone(own), func(w witnessSearch) bool { return !w.differs || hasMatch(own, w.want) })
+	for _, w := range differing {
+		// Without commit times, dropped rows can also make a copy differ, so the original is needed as proof.
+		if (w.want.Micros != 0 && w.logged.Micros != 0) || hasMatch(earlier, w.want) {
+			return fmt.Errorf("GTID %s identifies another transaction in the archive: %w", w.want.GTID, binlogResetError(t.last))
+		}
+	}
+	mayBeEarlier := hasEarlier || (len(own) == 0 && d.catalog.IsTrimmed())
+	if len(differing) > 0 || (t.uncompared && mayBeEarlier && !allMatch(own)) {
 		t.doubtSeam()
 	}
 	return nil
+}
+
+func hasMatch(results []witnessSearch, want witness.Txn) bool {
+	return slices.ContainsFunc(results, func(w witnessSearch) bool { return w.matches && w.want.GTID == want.GTID })
 }
 
 // findWitnesses compares the witnesses of t.last with a range. It omits those that the range lacks.

@@ -139,6 +139,11 @@ func (c *Catalog) Bytes() (total int64) {
 	return total
 }
 
+// IsTrimmed reports whether the archive's first segment has been deleted.
+func (c *Catalog) IsTrimmed() bool {
+	return len(c.objects) > 0 && (c.objects[0].name.Chain.Number > 1 || c.objects[0].name.Index > 0)
+}
+
 // NextNumber returns the number for a new chain.
 func (c *Catalog) NextNumber() uint64 {
 	if len(c.objects) == 0 {

@@ -1,6 +1,8 @@
 package simulation
 
 import (
+	"os"
+	"path/filepath"
 	"strconv"
 	"time"
 
@@ -15,6 +17,7 @@ func databaseFaults() []action {
 		{name: "rotate", weight: 2, args: anyServer, run: inApplication(rotateBinlog)},
 		{name: "purge", weight: 2, args: anyServer, risks: purges, run: inApplication(purgeBinlog)},
 		{name: "expire", weight: 2, risks: purges, run: expireBinlogs},
+		{name: "age-archive", run: ageArchive},
 		{name: "backup", weight: 2, args: []argument{oneOf("logical", "physical")}, then: []string{"restore"}, run: inApplication(backUpPrimary)},
 		{name: "restore", risks: purges, run: inApplication(restorePrimary)},
 		{name: "lag", weight: 3, needs: settings.hasReplica, then: []string{"catch-up", "catch-up", "failover"}, run: inApplication(stopReplica)},
@@ -57,6 +60,14 @@ func expireBinlogs(w *world, _ arguments) {
 	virtual.Sleep(3 * time.Second)
 	for i := range w.db.servers {
 		w.app.submit(func() { purgeBinlog(w, arguments{strconv.Itoa(i)}) })
+	}
+}
+
+// ageArchive makes the stored segments older than any retention time. Their files have real times, which
+// no downtime reaches.
+func ageArchive(w *world, _ arguments) {
+	for _, path := range must(filepath.Glob(filepath.Join(w.cluster.worker.DataDir, "archive/*/*/*/*.seg"))) {
+		check(os.Chtimes(path, time.Time{}, time.Unix(1, 0)))
 	}
 }
 
