@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"go.uber.org/zap"
 
@@ -14,6 +15,7 @@ import (
 	"cdcd/connector/internal/plan"
 	"cdcd/connector/property"
 	"cdcd/event"
+	"cdcd/internal/archive"
 	"cdcd/internal/reset/rewind"
 	"cdcd/internal/test/env/daemontest"
 	"cdcd/internal/test/env/mysqltest"
@@ -116,6 +118,24 @@ func TestSetPosition_UsesDefinitionsOfThePosition(t *testing.T) {
 		t.Fatal(err)
 	}
 	m.expect(m.hasPublished("c7"), nil, "c6 c7")
+}
+
+func TestRetryMove_RereadsArchiveSettings(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg, rotated := parsed(t), parsed(t)
+		cfg.Archive, rotated.Archive = &archive.Config{}, &archive.Config{}
+		s := testSession(cfg, Deps{Reread: func() (config.Config, error) { return rotated, nil }})
+		attempts := 0
+		err := s.retryMove(t.Context(), zap.NewNop(), func(cfg config.Config) error {
+			if attempts++; attempts < 5 && cfg.Archive != rotated.Archive {
+				return archive.ErrUnavailable
+			}
+			return ErrNoReset
+		})
+		if attempts != 2 || !errors.Is(err, ErrNoReset) {
+			t.Errorf("got %v after %d attempts, want the permanent error after 2", err, attempts)
+		}
+	})
 }
 
 func TestSeal_KeepsOrReportsSnapshots(t *testing.T) {

@@ -133,6 +133,9 @@ func TestFenced_FollowsTheSink(t *testing.T) {
 
 // testSession returns a session without a server and a sink.
 func testSession(cfg config.Config, deps Deps) *session {
+	if deps.Store == nil {
+		deps.Store = &Memory{}
+	}
 	r := testRunner(cfg, deps)
 	out := &output{store: deps.Store, marks: r.connector.marks, log: r.log}
 	out.causes = r.newObserver(context.Background(), out, nil)

@@ -73,8 +73,8 @@ func (s *session) moveState(ctx context.Context, last event.State, to rewind.Res
 	plan.State.N = max(last.N, 1) // 0 would mean a reset to the position in Kafka
 	next := plan.State
 	unproven := plan
-	err = retryMove(ctx, s.log, func() (err error) {
-		plan, err = stored.Prove(ctx, s.cfg, levelOf(s.deps.Store), history, unproven)
+	err = s.retryMove(ctx, s.log, func(cfg config.Config) (err error) {
+		plan, err = stored.Prove(ctx, cfg, levelOf(s.deps.Store), history, unproven)
 		return err
 	})
 	if ctx.Err() != nil || errors.Is(err, ledger.ErrExposed) {
@@ -100,22 +100,28 @@ func (s *session) resolvePosition(ctx context.Context, m *incremental.MoveError)
 	if p, err := binlog.ParsePosition(s.cfg.Flavor, m.Target()); err == nil && p.GTIDs == nil && s.hasList {
 		return found, errors.New("a file and offset are ambiguous with a server list; specify gtid_set")
 	}
-	err = retryMove(ctx, s.log.With(zap.String("id", m.ID)), func() (err error) {
-		found, err = rewind.Locate(ctx, s.cfg.Source(), s.cfg.Archive, m.Target())
+	err = s.retryMove(ctx, s.log.With(zap.String("id", m.ID)), func(cfg config.Config) (err error) {
+		found, err = rewind.Locate(ctx, cfg.Source(), cfg.Archive, m.Target())
 		return err
 	})
 	return found, err
 }
 
 // retryMove repeats a step of a move after transient errors. A new session would not read the signal again.
-func retryMove(ctx context.Context, log *zap.Logger, step func() error) error {
-	backoff := retry.Backoff{Min: minBackoff}
+func (s *session) retryMove(ctx context.Context, log *zap.Logger, step func(config.Config) error) error {
+	cfg, backoff := s.cfg, retry.Backoff{Min: minBackoff}
 	return backoff.Do(ctx, func() (bool, error) {
-		err := step()
+		err := step(cfg)
 		if !problem.IsRetryable(err) || ctx.Err() != nil {
 			return false, err
 		}
 		log.Warn("cannot resolve a signal's binlog position on the server; retrying", zap.Error(err))
+		if s.deps.Reread == nil || cfg.Archive == nil {
+			return true, err
+		}
+		if now, rereadErr := s.deps.Reread(); rereadErr == nil && now.Archive != nil {
+			cfg.Archive = now.Archive // the store's key may have been rotated
+		}
 		return true, err
 	})
 }
