@@ -64,40 +64,64 @@ func (t *Tailer) checkArchivedWitnesses(ctx context.Context) error {
 	if d.entered || t.last.GTIDs == nil {
 		return nil
 	}
+	own, earlier, err := t.findCopies(ctx)
+	if err != nil {
+		return err
+	}
+	differs := false
+	for _, w := range own {
+		if !w.differs || hasMatch(own, w.want) {
+			continue
+		}
+		// Without commit times, dropped rows can also make a copy differ, so the original is needed as proof.
+		isProven := (w.want.Micros != 0 && w.logged.Micros != 0) || (w.sameFilter && hasMatch(earlier, w.want))
+		// A rewound position has the witnesses of the server's end, which may be in a later timeline.
+		if isProven && !isAhead(event.Position{Flavor: t.cfg.Flavor, GTIDs: event.GTIDText(w.want.GTID)}, d.from) {
+			return fmt.Errorf("GTID %s identifies another transaction in the archive: %w", w.want.GTID, binlogResetError(t.last))
+		}
+		differs = true
+	}
+	mayBeEarlier := d.catalog.IsTrimmed() || slices.ContainsFunc(d.catalog.Ranges(), d.isEarlierTimeline)
+	if differs || (t.uncompared && mayBeEarlier && !allMatch(own)) {
+		t.doubtSeam()
+	}
+	return nil
+}
+
+func (d *detour) isEarlierTimeline(r archive.Range) bool {
+	return r.First.Timeline != d.chain.Timeline && r.First.Name.Chain.Number <= d.chain.Name.Chain.Number
+}
+
+// findCopies compares the witnesses of t.last with the open timeline, and with the ranges of earlier ones that
+// have the open chain's filter.
+func (t *Tailer) findCopies(ctx context.Context) (own, earlier []witnessSearch, _ error) {
+	if len(witness.Parse(t.last.Fingerprint).Txns) == 0 {
+		return nil, nil, nil
+	}
 	server, err := inspectHistory(ctx, t.cfg)
 	if err != nil {
-		return fmt.Errorf("%w: %w", errConnectionLost, problem.Quote(err)) // refreshServer reports a permanent cause
+		return nil, nil, fmt.Errorf("%w: %w", errConnectionLost, problem.Quote(err)) // refreshServer reports a permanent cause
 	}
-	var own, earlier []witnessSearch
-	hasEarlier := false
+	d := t.detour
 	for _, r := range d.catalog.Ranges() {
-		isOwn := r.First.Timeline == d.chain.Timeline
-		if !isOwn && r.First.Name.Chain.Number > d.chain.Name.Chain.Number {
+		isOwn, sameFilter := r.First.Timeline == d.chain.Timeline, r.First.SameFilter(d.chain.Origin)
+		if !isOwn && (!sameFilter || !d.isEarlierTimeline(r)) {
 			continue
 		}
 		found, err := t.findWitnesses(ctx, r, server.tolerance)
 		if err != nil && (Retryable(err) || ctx.Err() != nil) { // the stream may not need an unreadable segment
-			return err
+			return nil, nil, err
 		}
-		hasEarlier = hasEarlier || !isOwn
-		if isOwn {
-			own = append(own, found...)
-		} else if r.First.SameFilter(d.chain.Origin) {
-			earlier = append(earlier, found...)
-		}
-	}
-	differing := slices.DeleteFunc(slices.Clone(own), func(w witnessSearch) bool { return !w.differs || hasMatch(own, w.want) })
-	for _, w := range differing {
-		// Without commit times, dropped rows can also make a copy differ, so the original is needed as proof.
-		if (w.want.Micros != 0 && w.logged.Micros != 0) || hasMatch(earlier, w.want) {
-			return fmt.Errorf("GTID %s identifies another transaction in the archive: %w", w.want.GTID, binlogResetError(t.last))
+		for _, w := range found {
+			w.sameFilter = sameFilter
+			if isOwn {
+				own = append(own, w)
+			} else {
+				earlier = append(earlier, w)
+			}
 		}
 	}
-	mayBeEarlier := hasEarlier || (len(own) == 0 && d.catalog.IsTrimmed())
-	if len(differing) > 0 || (t.uncompared && mayBeEarlier && !allMatch(own)) {
-		t.doubtSeam()
-	}
-	return nil
+	return own, earlier, nil
 }
 
 func hasMatch(results []witnessSearch, want witness.Txn) bool {

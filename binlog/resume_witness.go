@@ -172,6 +172,7 @@ type witnessSearch struct {
 	offset uint64      // the transaction's offset; 0 if it was not found
 	// A transaction neither matches nor differs if one copy has nothing to compare.
 	matches, differs bool
+	sameFilter       bool // it was found in the archive, under the filter of the open chain
 }
 
 func isFound(w witnessSearch) bool { return w.offset != 0 }
