@@ -68,7 +68,8 @@ func (t *Tailer) checkArchivedWitnesses(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	differs := false
+	at, differs := t.last, false
+	at.Flavor = t.cfg.Flavor
 	for _, w := range own {
 		if !w.differs || hasMatch(own, w.want) {
 			continue
@@ -76,7 +77,7 @@ func (t *Tailer) checkArchivedWitnesses(ctx context.Context) error {
 		// Without commit times, dropped rows can also make a copy differ, so the original is needed as proof.
 		isProven := (w.want.Micros != 0 && w.logged.Micros != 0) || (w.sameFilter && hasMatch(earlier, w.want))
 		// A rewound position has the witnesses of the server's end, which may be in a later timeline.
-		if isProven && !isAhead(event.Position{Flavor: t.cfg.Flavor, GTIDs: event.GTIDText(w.want.GTID)}, d.from) {
+		if isProven && !isAhead(event.Position{Flavor: at.Flavor, GTIDs: event.GTIDText(w.want.GTID)}, at) {
 			return fmt.Errorf("GTID %s identifies another transaction in the archive: %w", w.want.GTID, binlogResetError(t.last))
 		}
 		differs = true
