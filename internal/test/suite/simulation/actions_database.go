@@ -66,7 +66,7 @@ func expireBinlogs(w *world, _ arguments) {
 // ageArchive makes the stored segments older than any retention time. Their files have real times, which
 // no downtime reaches.
 func ageArchive(w *world, _ arguments) {
-	for _, path := range must(filepath.Glob(filepath.Join(w.cluster.worker.DataDir, "archive/*/*/*/*.seg"))) {
+	for _, path := range must(filepath.Glob(w.cluster.worker.DataDir + "/archive/*/*/*/*.seg")) {
 		check(os.Chtimes(path, time.Time{}, time.Unix(1, 0)))
 	}
 }
