@@ -101,6 +101,9 @@ func (c *Connector) barrier(ctx context.Context, r repair.BarrierRequest) (repai
 	}
 	c.cutter.Load().Inspect(ctx)
 	response.Checkpoint, err = c.marks.Checkpoint(ctx)
+	if err == nil && c.marks.Len() > 0 { // a scan that misses a cause would find the topic equal, and clear its mark
+		err = c.inbox.AwaitVisible(ctx, response.Position)
+	}
 	return response, err
 }
 

@@ -9,12 +9,15 @@ import (
 	"strconv"
 	"time"
 
+	"cdcd/binlog"
 	"cdcd/connector/internal/jobs"
 	"cdcd/connector/internal/pipeline"
 	"cdcd/event"
+	"cdcd/internal/position/errant"
 	"cdcd/internal/problem"
 	"cdcd/internal/server"
 	"cdcd/internal/verify/repair"
+	"cdcd/retry"
 	"cdcd/source"
 )
 
@@ -48,7 +51,8 @@ type pendingBarrier struct {
 	item      pipeline.Barrier
 	position  event.Position // zero until it is known
 	abandoned <-chan struct{}
-	repair    *repairJob // nil for a plain barrier
+	repair    *repairJob      // nil for a plain barrier
+	passed    *event.Position // if not nil, receives the stream's position at the barrier
 }
 
 // Barrier executes a barrier request. The last argument returns the connector's committed state.
@@ -112,6 +116,44 @@ func (h *requestHandler) awaitPosition(ctx context.Context, position event.Posit
 	return position, h.awaitCommit(ctx, b, position) == nil, nil
 }
 
+// AwaitVisible returns when queries see the transactions that the stream has read, which the server sends
+// before it commits them. reached is a position that the stream has passed. MySQL without GTIDs cannot
+// report visibility, so AwaitVisible then returns at once.
+func (b *Inbox) AwaitVisible(ctx context.Context, reached event.Position) error {
+	h := b.handler.Load()
+	if h == nil {
+		return ErrBusy
+	}
+	if !h.server.TracksSnapshots() {
+		return nil
+	}
+	ctx, cancel := h.requestContext(ctx)
+	defer cancel()
+	var streamed event.Position
+	boundary := newPendingBarrier(ctx, nil)
+	boundary.passed = &streamed
+	h.stream.postTask(ctx, func() { h.stream.barriers = append(h.stream.barriers, boundary) })
+	err := h.awaitCommit(ctx, boundary, reached)
+	if err == nil {
+		err = h.conns.use(ctx, func(s *source.Server) error { return h.awaitVisibleOn(ctx, s, streamed) })
+	}
+	if err != nil {
+		return requestError{fmt.Errorf("cannot confirm that the server has committed the streamed transactions: %w", err), ErrBusy}
+	}
+	return nil
+}
+
+func (h *requestHandler) awaitVisibleOn(ctx context.Context, s *source.Server, streamed event.Position) error {
+	if h.server.Flavor == event.MySQL {
+		return source.CheckExecuted(ctx, s, h.server, errant.Required(streamed, h.server.ServerID), false)
+	}
+	backoff := retry.Backoff{Min: 10 * time.Millisecond, Max: time.Second}
+	return backoff.Do(ctx, func() (again bool, _ error) {
+		visible, err := s.SnapshotPosition(ctx) // outside a transaction, that of the last commit
+		return err == nil && !binlog.Reached(visible.File, visible.Offset, streamed), err
+	})
+}
+
 // resolvePosition replaces a position that is zero, or belongs to another server, with the end of the binlog.
 func (h *requestHandler) resolvePosition(ctx context.Context, position event.Position) (event.Position, error) {
 	if position.File != "" && position.Server == h.server.ServerID {
@@ -171,6 +213,10 @@ func (e *Stream) emitBarriers() {
 		}
 		if b.position.File == "" || !e.cursor.hasReached(b.position) {
 			return false
+		}
+		if b.passed != nil {
+			*b.passed = e.cursor.lastCommit.Position
+			b.passed.File, b.passed.Offset = e.cursor.filePos.File, e.cursor.filePos.Offset
 		}
 		if b.repair != nil {
 			b.item.Repair = e.finishRepair(b.repair)
