@@ -153,6 +153,9 @@ func (r *reconfiguration) applyContracts(ctx context.Context) error {
 		return err
 	}
 	r.causes().EditCapture()
+	if slices.ContainsFunc(r.cfg.Format.Contracts, history.ReadsNewTable) {
+		r.forgetUncapturedBranches()
+	}
 	if err := r.causes().EditContracts(ctx, history); err != nil {
 		return err
 	}
@@ -192,8 +195,10 @@ func (r *reconfiguration) applyLists(ctx context.Context) error {
 	next := recorder.NewRecord(previous)
 	if recorder.HasUnknownChange(previous) {
 		r.causes().EditUnknown()
+		r.forgetUncapturedBranches()
 	} else if recorder.IsLost(stored) {
 		r.causes().LoseConfig()
+		r.forgetUncapturedBranches()
 	}
 	if err := r.applyRouting(ctx, previous); err != nil {
 		return err
@@ -221,6 +226,7 @@ func (r *reconfiguration) encodeLists() (string, error) {
 func (r *reconfiguration) handleAddedTables(ctx context.Context, lists string) error {
 	previous, err := config.ParseLists(lists)
 	if err != nil {
+		r.forgetUncapturedBranches()
 		if r.cfg.Snapshot.NewTables {
 			r.log.Warn("the previous include and exclude lists are unknown, so only later changes are backfilled; snapshot any tables that this change added")
 		}
@@ -237,6 +243,9 @@ func (r *reconfiguration) handleAddedTables(ctx context.Context, lists string) e
 	}
 	// The topic of a dropped table lacks its deletes too.
 	named, omitted := routing.SelectAdded(r.cfg, previous.Table, slices.AppendSeq(slices.Clone(ids), maps.Keys(r.out.dropped)))
+	if err != nil || len(named)+len(omitted) > 0 {
+		r.forgetUncapturedBranches()
+	}
 	if err := r.causes().AddTables(ctx, slices.Concat(named, omitted)); err != nil {
 		return err
 	}
@@ -251,6 +260,13 @@ func (r *reconfiguration) handleAddedTables(ctx context.Context, lists string) e
 	}
 	r.backfillAdded(previous, ids)
 	return nil
+}
+
+// forgetUncapturedBranches is called if an edit may have added a table. The stream cannot reread the prepared
+// XA branches that had no captured rows. It marks the outputs at the commit of an unknown branch.
+func (r *reconfiguration) forgetUncapturedBranches() {
+	p := &r.at.state.Position
+	p.Prepared = slices.DeleteFunc(slices.Clone(p.Prepared), func(b event.Branch) bool { return b.File == "" })
 }
 
 // backfillAdded requests the backfill of the tables among ids that the previous lists excluded.

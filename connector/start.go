@@ -239,6 +239,9 @@ func (s *session) storeStartChanges(ctx context.Context, b *startPoint) error {
 	state, gainedFingerprint := b.state, false
 	if !moved && s.plan.Action == plan.Resume { // the archive may need the stored file and offset
 		state.Position = s.plan.State.Position
+		state.Position.Prepared = slices.DeleteFunc(slices.Clone(state.Position.Prepared), func(stored event.Branch) bool {
+			return !slices.ContainsFunc(b.state.Position.Prepared, func(kept event.Branch) bool { return kept.XID == stored.XID })
+		})
 		gainedFingerprint = s.gainsFingerprint(b.state.Position)
 		if gainedFingerprint {
 			state.Position.Fingerprint = b.state.Position.Fingerprint

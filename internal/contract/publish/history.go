@@ -124,6 +124,14 @@ func (h History) Published(c *contract.Contract) (published, continues bool) {
 	return slices.ContainsFunc(h, func(r Revision) bool { return findContract(r.Contracts, c.Topic) != nil }), false
 }
 
+// ReadsNewTable reports whether c names a table that no contract of the last run has named.
+func (h History) ReadsNewTable(c *contract.Contract) bool {
+	isNew := func(id schema.ID) bool {
+		return !slices.ContainsFunc(h[0].Contracts, func(old *contract.Contract) bool { return SourceOf(old, id) != nil })
+	}
+	return slices.ContainsFunc(c.Sources, func(s *contract.Source) bool { return slices.ContainsFunc(s.Tables, isNew) })
+}
+
 // isNewSource reports whether the last run lacked a source, did not backfill it, read it from another
 // table, or was still backfilling a table that it no longer names.
 func (h History) isNewSource(topic string, s *contract.Source, pending []event.Backfill) bool {
