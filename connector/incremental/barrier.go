@@ -51,8 +51,8 @@ type pendingBarrier struct {
 	item      pipeline.Barrier
 	position  event.Position // zero until it is known
 	abandoned <-chan struct{}
-	repair    *repairJob      // nil for a plain barrier
-	passed    *event.Position // if not nil, receives the stream's position at the barrier
+	repair    *repairJob            // nil for a plain barrier
+	passed    chan<- event.Position // if not nil, it receives the stream's position, and item is not emitted
 }
 
 // Barrier executes a barrier request. The last argument returns the connector's committed state.
@@ -129,13 +129,15 @@ func (b *Inbox) AwaitVisible(ctx context.Context, reached event.Position) error 
 	}
 	ctx, cancel := h.requestContext(ctx)
 	defer cancel()
-	var streamed event.Position
-	boundary := newPendingBarrier(ctx, nil)
-	boundary.passed = &streamed
+	passed := make(chan event.Position, 1)
+	boundary := &pendingBarrier{position: reached, abandoned: ctx.Done(), passed: passed}
 	h.stream.postTask(ctx, func() { h.stream.barriers = append(h.stream.barriers, boundary) })
-	err := h.awaitCommit(ctx, boundary, reached)
-	if err == nil {
+	var err error
+	select {
+	case streamed := <-passed:
 		err = h.conns.use(ctx, func(s *source.Server) error { return h.awaitVisibleOn(ctx, s, streamed) })
+	case <-ctx.Done():
+		err = context.Cause(ctx)
 	}
 	if err != nil {
 		return requestError{fmt.Errorf("cannot confirm that the server has committed the streamed transactions: %w", err), ErrBusy}
@@ -215,8 +217,10 @@ func (e *Stream) emitBarriers() {
 			return false
 		}
 		if b.passed != nil {
-			*b.passed = e.cursor.lastCommit.Position
-			b.passed.File, b.passed.Offset = e.cursor.filePos.File, e.cursor.filePos.Offset
+			at := e.cursor.lastCommit.Position
+			at.File, at.Offset = e.cursor.filePos.File, e.cursor.filePos.Offset
+			b.passed <- at
+			return true
 		}
 		if b.repair != nil {
 			b.item.Repair = e.finishRepair(b.repair)
