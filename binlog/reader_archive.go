@@ -29,11 +29,12 @@ type chainReplay struct {
 
 	// The Tailer sets the remaining fields.
 
-	stored    event.Position     // see Tailer.lastOffsetOn
-	foreign   string             // see event.Txn.Foreign
-	stops     []ExecutedSet      // positions from which another source is preferred
-	rereading bool               // the chain is read only for prepared XA branches
-	admit     func(gtid.ID) bool // reports whether a transaction may be emitted; may be nil
+	stored      event.Position     // see Tailer.lastOffsetOn
+	foreign     string             // see event.Txn.Foreign
+	stops       []ExecutedSet      // positions from which another source is preferred
+	rereading   bool               // the chain is read only for prepared XA branches
+	lacksTables bool               // the chain omits the rows of some captured tables
+	admit       func(gtid.ID) bool // reports whether a transaction may be emitted; may be nil
 }
 
 // newArchiveReader returns a reader of the transactions after start. The cursor must begin at or

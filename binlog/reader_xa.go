@@ -53,6 +53,9 @@ func (r *reader) onXA(start uint64, q queryEvent, stmt string) error {
 // ROLLBACK. For a one-phase commit they are emitted immediately.
 func (r *reader) onPrepared(x xid, onePhase bool) error {
 	b := r.xa.detachCurrent()
+	if b != nil {
+		b.isPartial = r.lacksTables()
+	}
 	switch {
 	case b == nil:
 		return fmt.Errorf("XA branch %s was prepared without XA START; the binlog is corrupt or cdcd has a bug: check this position with mysqlbinlog", x)
@@ -75,10 +78,16 @@ func (r *reader) onPrepared(x xid, onePhase bool) error {
 		}
 		r.xa.storePrepared(x, b)
 	}
-	r.prepared = append(withoutBranch(r.prepared, x), e)
+	r.prepared = withoutBranch(r.prepared, x)
+	if captured || !b.isPartial { // otherwise even a later session must report its commit as unknown
+		r.prepared = append(r.prepared, e)
+	}
 	r.yield(event.Commit{Position: r.endGroupWithPosition()})
 	return nil
 }
+
+// lacksTables reports whether the stream is an archived chain without the rows of some captured tables.
+func (r *reader) lacksTables() bool { return r.replay != nil && r.replay.lacksTables }
 
 // resumeOffset returns the value of event.Branch.Offset.
 func (b *branch) resumeOffset() uint64 {
@@ -134,6 +143,8 @@ func (r *reader) onResolved(x xid, start uint64, commit bool) error {
 		r.reportUnknownBranch(x)
 	case i >= 0 && hasRows(r.prepared[i]) && b == nil:
 		return fmt.Errorf("XA branch %s: %w", x, ErrBranchLost)
+	case commit && b != nil && b.isPartial && !r.lacksTables(): // a verification may have cleared the chain's marks
+		r.cfg.marks.Add(mark.OfAll(mark.Skipped).At(r.txn.ID()), "an XA branch has committed whose rows were read from an archive that lacks some tables")
 	}
 	r.prepared = withoutBranch(r.prepared, x)
 	delete(r.xa.branches, x)

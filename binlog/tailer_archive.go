@@ -355,6 +355,7 @@ func (t *Tailer) openChain(ctx context.Context) error {
 	r, err := newArchiveReader(rc, cursor, t.last)
 	if err == nil {
 		r.replay.stored = t.lastOffsetOn(d.chain.Start.Server)
+		r.replay.lacksTables = t.cfg.Fallback.CountMissing != nil && t.cfg.Fallback.CountMissing(d.chain.Origin) > 0
 		err = t.limitReplay(r.replay)
 	}
 	if err == nil {

@@ -33,12 +33,13 @@ func newXABuffer(limit int, dir string) *xaBuffer {
 // branch stores the serialized rows events of one XA branch. If an event would exceed the
 // memory limit, the whole branch moves to the spill file.
 type branch struct {
-	txn      *event.Txn
-	bindings []*tableBinding // tables that the stored events refer to by index
-	memory   []byte
-	extent   *extent       // location in the spill file; nil while in memory
-	marks    savepointList // number of bytes stored at each savepoint
-	cascades []*Cascade    // marked again at the commit
+	txn       *event.Txn
+	bindings  []*tableBinding // tables that the stored events refer to by index
+	memory    []byte
+	extent    *extent       // location in the spill file; nil while in memory
+	marks     savepointList // number of bytes stored at each savepoint
+	cascades  []*Cascade    // marked again at the commit
+	isPartial bool          // it was read from an archived chain that lacks captured tables
 }
 
 func (b *branch) len() int64 {
