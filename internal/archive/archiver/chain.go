@@ -89,8 +89,8 @@ func (c *chain) relateToHead(ctx context.Context, head *archive.Header) (err err
 	sameServer := head.End.Server == s.ID && head.Instance == s.Info.Instance
 	purged := reached(s.Oldest.Position, head.End) && (sameServer || !s.Info.LocalGTIDs)
 	hasOffset := located != nil && located.File != ""
-	// A restore can also leave exactly the head's GTIDs purged. A reader stops at a gap, but otherwise
-	// only a new timeline tells it that nothing was compared.
+	// A restore can also leave exactly the head's GTIDs purged. A reader stops at a gap. Without one,
+	// a new timeline must record that nothing was compared.
 	leavesGap := located == nil && purged && sameServer && head.End.File != "" && s.HasPurgedFile(head.End.File)
 	switch {
 	case hasOffset, leavesGap:
