@@ -33,7 +33,7 @@ type chainReplay struct {
 	foreign     string             // see event.Txn.Foreign
 	stops       []ExecutedSet      // positions from which another source is preferred
 	rereading   bool               // the chain is read only for prepared XA branches
-	lacksTables bool               // the chain omits the rows of some captured tables
+	lacksTables bool               // the chain may omit the rows of some captured tables
 	admit       func(gtid.ID) bool // reports whether a transaction may be emitted; may be nil
 }
 

@@ -54,7 +54,7 @@ func (r *reader) onXA(start uint64, q queryEvent, stmt string) error {
 func (r *reader) onPrepared(x xid, onePhase bool) error {
 	b := r.xa.detachCurrent()
 	if b != nil {
-		b.isPartial = r.lacksTables()
+		b.isPartial = r.replay != nil && r.replay.lacksTables
 	}
 	switch {
 	case b == nil:
@@ -85,9 +85,6 @@ func (r *reader) onPrepared(x xid, onePhase bool) error {
 	r.yield(event.Commit{Position: r.endGroupWithPosition()})
 	return nil
 }
-
-// lacksTables reports whether the stream is an archived chain without the rows of some captured tables.
-func (r *reader) lacksTables() bool { return r.replay != nil && r.replay.lacksTables }
 
 // resumeOffset returns the value of event.Branch.Offset.
 func (b *branch) resumeOffset() uint64 {
@@ -143,8 +140,8 @@ func (r *reader) onResolved(x xid, start uint64, commit bool) error {
 		r.reportUnknownBranch(x)
 	case i >= 0 && hasRows(r.prepared[i]) && b == nil:
 		return fmt.Errorf("XA branch %s: %w", x, ErrBranchLost)
-	case commit && b != nil && b.isPartial && !r.lacksTables(): // a verification may have cleared the chain's marks
-		r.cfg.marks.Add(mark.OfAll(mark.Skipped).At(r.txn.ID()), "an XA branch has committed whose rows were read from an archive that lacks some tables")
+	case commit && b != nil && b.isPartial: // a verification may have cleared the chain's marks
+		r.cfg.marks.Add(mark.OfAll(mark.Skipped).At(r.txn.ID()), "an XA branch has committed whose rows were read from an archive that may lack some tables")
 	}
 	r.prepared = withoutBranch(r.prepared, x)
 	delete(r.xa.branches, x)

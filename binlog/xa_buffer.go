@@ -39,7 +39,7 @@ type branch struct {
 	extent    *extent       // location in the spill file; nil while in memory
 	marks     savepointList // number of bytes stored at each savepoint
 	cascades  []*Cascade    // marked again at the commit
-	isPartial bool          // it was read from an archived chain that lacks captured tables
+	isPartial bool          // it was read from an archived chain that may lack captured tables
 }
 
 func (b *branch) len() int64 {
