@@ -11,6 +11,7 @@ func TestGenerate(t *testing.T) {
 	drawn := newTally()
 	delete(drawn, "action foreign-write") // only kept scenarios can judge these
 	delete(drawn, "action repair-table")
+	delete(drawn, "action age-archive")
 	for seed := range uint64(1500) {
 		s := generate(seed)
 		for name, chosen := range s.settings {
