@@ -61,7 +61,7 @@ func (t *Tailer) compareWithRanges(ctx context.Context) (confirmed bool, _ error
 // against the server. The position may be from an earlier timeline, whose GTIDs a restored primary has reused.
 func (t *Tailer) checkArchivedWitnesses(ctx context.Context) error {
 	d := t.detour
-	if d.entered || t.last.GTIDs == nil {
+	if d.entered || t.last.GTIDs == nil || slices.Contains(d.checkedTimelines, d.chain.Timeline) {
 		return nil
 	}
 	own, earlier, err := t.findCopies(ctx)
@@ -86,6 +86,8 @@ func (t *Tailer) checkArchivedWitnesses(ctx context.Context) error {
 	if differs || (t.uncompared && mayBeEarlier && !allMatch(own)) {
 		t.doubtSeam()
 	}
+	// A mark interrupts Next for a commit, so repeating it would keep the chain from opening.
+	d.checkedTimelines = append(d.checkedTimelines, d.chain.Timeline)
 	return nil
 }
 

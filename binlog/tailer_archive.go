@@ -62,8 +62,9 @@ type detour struct {
 
 	rejected position.Set // the GTIDs that began the detour
 
-	checkedSeams []string // see checkSeams
-	uncompared   bool     // one of them had nothing to compare
+	checkedTimelines []string // see checkArchivedWitnesses
+	checkedSeams     []string // see checkSeams
+	uncompared       bool     // one of them had nothing to compare
 
 	// The next fields apply to one position, and are reset when the Tailer advances.
 
